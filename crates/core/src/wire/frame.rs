@@ -98,7 +98,7 @@ wire! {
 ///
 /// It is also the newest format of a database that this program opens. So a release that adds a feature that
 /// keeps something, or another format, has a new one.
-pub const SERVER_MINOR: u16 = 3;
+pub const SERVER_MINOR: u16 = 4;
 
 /// From this minor version on a server applies a [`Change`](crate::types::event::Change). An older one
 /// stores it and never applies it, so none is sent to it.

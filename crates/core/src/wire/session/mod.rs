@@ -27,7 +27,7 @@ pub use status::*;
 pub use why::Why;
 
 /// Minor version of the protocol between servers and clients; unknown kinds are skipped.
-pub const CLIENT_MINOR: u16 = 3;
+pub const CLIENT_MINOR: u16 = 4;
 /// From this minor version on a server knows [`Request::Feature`].
 pub const FEATURES_SINCE: u16 = 1;
 /// From this minor version on a server takes a room's id for its name: see [`by_id`].
