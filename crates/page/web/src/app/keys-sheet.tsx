@@ -20,9 +20,6 @@ export function KeysSheet({ onClose }: { onClose: () => void }) {
         ))}
       </dl>
       <p>/help tells the commands.</p>
-      <button class="strong" onClick={onClose}>
-        Close
-      </button>
     </Sheet>
   );
 }

@@ -1,8 +1,10 @@
-// Everything that opens over the page: a dialog, which keeps the keys to itself and gives the focus back. On a phone
-// the back gesture closes it.
+// Everything that opens over the page: a dialog, which keeps the keys to itself and gives the focus back. Its close
+// button, Escape, Back and a click outside all close it.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { useBack } from "./back";
+import { Icon } from "./icon";
 
 interface Props {
   /** What it is, for those who don't see it. */
@@ -11,13 +13,17 @@ interface Props {
   look: string;
   /** The place of what it belongs to: it opens beside that, if there is room. */
   beside?: DOMRect | undefined;
+  role?: "alertdialog";
+  /** Whether Back leaves the app instead of closing this. */
+  isHome?: boolean;
   onClose: () => void;
   children: ComponentChildren;
 }
 
-export function Sheet({ name, look, beside, onClose, children }: Props) {
+export function Sheet({ name, look, beside, role, isHome = false, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const isBeside = useRef(false);
+  useBack(isHome ? null : onClose);
   useLayoutEffect(() => {
     const dialog = ref.current;
     if (!dialog) return;
@@ -47,6 +53,7 @@ export function Sheet({ name, look, beside, onClose, children }: Props) {
     <dialog
       ref={ref}
       class={`sheet ${look}`}
+      role={role}
       aria-label={name}
       tabIndex={-1}
       // The browser would close it a moment before it says so, and what is typed in between would go nowhere.
@@ -61,6 +68,10 @@ export function Sheet({ name, look, beside, onClose, children }: Props) {
       onClick={(event) => isBeside.current && event.target === event.currentTarget && onClose()}
     >
       <div class="inside">{children}</div>
+      {/* Last, so that the focus starts on the content. */}
+      <button type="button" class="close" aria-label="Close" onClick={onClose}>
+        <Icon name="close" />
+      </button>
     </dialog>
   );
 }

@@ -1,0 +1,35 @@
+// What all dialogs have in common: the close button, and Back.
+
+import { expect, test } from "vitest";
+import { PHONE, site } from "./kit";
+
+const chatty = await site();
+
+test.each(["Jump to", "About deck", "bosun about me"])(
+  "the dialog behind %s has a close button",
+  async (name) => {
+    const page = await chatty.open();
+    await page.getByRole("button", { name }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Close" }).click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+  },
+);
+
+test.each(["Rooms and people", "About deck"])("Back closes %s and stays in the app", async (name) => {
+  const page = await chatty.open("/", PHONE);
+  await page.getByRole("button", { name }).tap();
+  await page.getByRole("dialog").waitFor();
+  await page.goBack();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect(page.url()).toBe(`${chatty.address}/`);
+});
+
+test("dialogs that were closed by their button don't make Back need more steps", async () => {
+  const page = await chatty.open("/", { hasTouch: false });
+  for (const name of ["About deck", "Jump to"]) {
+    await page.getByRole("button", { name }).click();
+    await page.getByRole("button", { name: "Close" }).click();
+  }
+  await page.evaluate(() => history.back());
+  await page.waitForURL("about:blank");
+});
