@@ -6,6 +6,8 @@
  * outboxes of places that are free.
  */
 
+import { Database } from "./database.js";
+
 /** What this needs of the browser. */
 export interface Shelf {
   database: IDBFactory;
@@ -26,7 +28,6 @@ type Value = Bytes | string[] | Drafts;
 /** The drafts, and by which account they are. */
 type Drafts = [string, Bytes];
 
-const STORE = "kept";
 const NONE: Bytes = new Uint8Array();
 /** Most pages of one browser that can keep something. */
 const PLACES = 100;
@@ -44,7 +45,7 @@ export class Kept {
   /** The pages of the servers, as last told. */
   pages: string[] = [];
 
-  readonly #database: IDBDatabase;
+  readonly #database: Database;
   readonly #locks: LockManager;
   readonly #told: Told;
   readonly #place: number;
@@ -52,17 +53,19 @@ export class Kept {
   #drafts: Drafts = ["", NONE];
   /** The newest token of this page's account. */
   #token = NONE;
-  /** To be written: the newest of each. `undefined` deletes. */
-  readonly #waiting = new Map<string, Value | undefined>();
+  /** The newest value of each key that this page has set. `undefined` deletes. */
+  readonly #newest = new Map<string, Value | undefined>();
+  /** The keys that are yet to be written. */
+  readonly #waiting = new Set<string>();
   /** The number of the newest outbox that waits. */
   #batch: number | undefined;
   #is_writing = false;
   /** Places to release once the outbox is written with all that was taken over from them. */
-  #taken_over: { place: string; release: () => void }[] = [];
+  readonly #taken_over: { place: string; release: () => void }[] = [];
   /** Other pages wait for the account that this one is getting. */
   #release_account: (() => void) | undefined;
 
-  private constructor(database: IDBDatabase, locks: LockManager, told: Told, place: number) {
+  private constructor(database: Database, locks: LockManager, told: Told, place: number) {
     this.#database = database;
     this.#locks = locks;
     this.#told = told;
@@ -73,7 +76,7 @@ export class Kept {
   static async open(shelf: Shelf, told: Told): Promise<Kept> {
     const { locks } = shelf;
     const place = await take_place(locks, shelf.page);
-    const kept = new Kept(await open_database(shelf.database), locks, told, place);
+    const kept = new Kept(await Database.open(shelf.database), locks, told, place);
     kept.pages = (await kept.#get<string[]>("pages")) ?? [];
     await kept.read();
     await kept.#take_over();
@@ -119,16 +122,14 @@ export class Kept {
       this.#put("token", token);
       return;
     }
-    try {
-      const writing = this.#database.transaction(STORE, "readwrite", { durability: "relaxed" });
-      const store = writing.objectStore(STORE);
+    const renewing = this.#database.transact_or_retry("readwrite", (store) => {
       const kept = store.get("token") as IDBRequest<Bytes | undefined>;
       kept.onsuccess = () => {
         if (kept.result && whose(kept.result) === whose(token)) store.put(token, "token");
       };
-    } catch {
-      // The browser has closed the database, and the old token stays.
-    }
+    });
+    // Without storage the old token stays.
+    renewing.catch(() => undefined);
   }
 
   /**
@@ -151,9 +152,9 @@ export class Kept {
 
   /** Forgets the account, and all messages and drafts here. */
   async forget(): Promise<void> {
-    const writing = this.#database.transaction(STORE, "readwrite");
     this.#waiting.clear();
-    await done(writing.objectStore(STORE).clear());
+    this.#newest.clear();
+    await this.#database.transact_or_retry("readwrite", (store) => store.clear(), "default");
   }
 
   /** The drafts of that token's account. Somebody else may have logged in since, in another page. */
@@ -185,82 +186,71 @@ export class Kept {
   }
 
   /** Begins to write all that waits, even while something is being written: this page may be gone in a moment. */
-  write(): void {
+  write(is_retry = false): void {
     if (this.#waiting.size === 0) return;
+    const keys = [...this.#waiting];
     const batch = this.#batch;
-    const [taken_over, is_outbox] = [this.#taken_over, batch !== undefined];
+    const taken_over = batch === undefined ? [] : this.#taken_over.splice(0);
     const has_token = this.#waiting.has("token");
-    const fail = (error: unknown) => {
+    this.#waiting.clear();
+    this.#batch = undefined;
+    this.#is_writing = true;
+    const fail = async (error: unknown) => {
+      this.#taken_over.push(...taken_over);
+      const can_retry = !is_retry && (await this.#database.reopen());
       this.#is_writing = false;
+      if (can_retry) {
+        for (const key of keys) if (this.#newest.has(key)) this.#waiting.add(key);
+        this.#batch ??= batch;
+        this.write(true);
+        return;
+      }
       // The next token counts as the first one again.
       if (has_token) this.#token = NONE;
-      if (is_outbox) this.#give_up(error);
+      if (batch !== undefined) this.#give_up(error);
     };
-    try {
-      // What a killed browser has written is there again. Only a power cut may lose the last moment, and waiting for
-      // the disk would hold back every line.
-      const writing = this.#database.transaction(STORE, "readwrite", { durability: "relaxed" });
-      const store = writing.objectStore(STORE);
-      for (const [key, value] of this.#waiting) {
+    const written = this.#database.transact("readwrite", (store) => {
+      for (const key of keys) {
+        const value = this.#newest.get(key);
         if (value === undefined) store.delete(key);
         else store.put(value, key);
       }
-      if (is_outbox) {
-        for (const { place } of taken_over) store.delete(`outbox ${place}`);
-        this.#taken_over = [];
-      }
-      this.#waiting.clear();
-      this.#batch = undefined;
-      this.#is_writing = true;
-      writing.oncomplete = () => {
-        this.#is_writing = false;
-        if (batch !== undefined) {
-          for (const { release } of taken_over) release();
-          this.#told.kept(batch);
-        }
-        if (has_token) this.#release_account?.();
-        this.write();
-      };
-      writing.onabort = () => {
-        fail(writing.error);
-      };
-      writing.commit();
-    } catch (error) {
-      // The browser has closed the database. This is told later: nobody expects an answer during a call.
-      this.#waiting.clear();
-      queueMicrotask(() => {
-        fail(error);
-      });
-    }
+      for (const { place } of taken_over) store.delete(`outbox ${place}`);
+      store.transaction.commit();
+    });
+    written.then(() => {
+      this.#is_writing = false;
+      for (const { release } of taken_over) release();
+      if (batch !== undefined) this.#told.kept(batch);
+      if (has_token) this.#release_account?.();
+      this.write();
+    }, fail);
   }
 
   #put(key: string, value: Value | undefined): void {
-    this.#waiting.set(key, value);
+    this.#newest.set(key, value);
+    this.#waiting.add(key);
     if (!this.#is_writing) this.write();
   }
 
   /** Half an outbox is worse than none: a line without its id would be said again. */
   #give_up(error: unknown): void {
-    try {
-      this.#database
-        .transaction(STORE, "readwrite")
-        .objectStore(STORE)
-        .delete(`outbox ${String(this.#place)}`);
-    } catch {
+    this.#database
+      .transact("readwrite", (store) => store.delete(`outbox ${String(this.#place)}`))
       // Then it is closed, and its contents stay.
-    }
+      .catch(() => undefined);
     const why = error instanceof Error ? error.message : "the browser keeps nothing";
     this.#told.unkept(`what waits to be sent is lost if this page closes: ${why}`);
   }
 
   async #get<T extends Value>(key: string): Promise<T | undefined> {
-    const reading = this.#database.transaction(STORE).objectStore(STORE);
-    return (await done(reading.get(key))) as T | undefined;
+    const reading = await this.#database.transact_or_retry("readonly", (store) => store.get(key));
+    return reading.result as T | undefined;
   }
 
   async #take_over(): Promise<void> {
-    const store = this.#database.transaction(STORE).objectStore(STORE);
-    for (const key of await done(store.getAllKeys())) {
+    const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
+    for (const key of keys.result) {
       const place = typeof key === "string" && /^outbox (\d+)$/.exec(key)?.[1];
       if (!place || Number(place) === this.#place) continue;
       const release = await take(this.#locks, lock_of(place), { ifAvailable: true });
@@ -308,24 +298,5 @@ function take(locks: LockManager, name: string, how: LockOptions): Promise<(() =
     held.catch(() => {
       resolve(undefined);
     });
-  });
-}
-
-function open_database(factory: IDBFactory): Promise<IDBDatabase> {
-  const opening = factory.open("chatty", 1);
-  opening.onupgradeneeded = () => {
-    opening.result.createObjectStore(STORE);
-  };
-  return done(opening);
-}
-
-function done<T>(request: IDBRequest<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    request.onsuccess = () => {
-      resolve(request.result);
-    };
-    request.onerror = () => {
-      reject(request.error ?? new Error("the database fails"));
-    };
   });
 }

@@ -57,6 +57,7 @@ export class Page implements Tab {
   watched: Watch | undefined;
   close: () => void = () => undefined;
   readonly #servers: Servers;
+  readonly #databases: IDBDatabase[] = [];
   #is_open = true;
 
   constructor(
@@ -67,19 +68,20 @@ export class Page implements Tab {
     readonly memory: Map<string, string>,
   ) {
     this.#servers = servers;
-    const databases: IDBDatabase[] = [];
     const ended = new Promise((resolve) => {
       this.close = () => {
         this.watched?.ends();
         this.#is_open = false;
-        for (const database of databases) database.close();
+        this.close_database();
         resolve(undefined);
       };
     });
     this.database = {
-      open(name: string, version: number) {
+      open: (name: string, version: number) => {
+        // A closed page gets no answer.
+        if (!this.#is_open) return {};
         const opening = database.open(name, version);
-        opening.addEventListener("success", () => databases.push(opening.result));
+        opening.addEventListener("success", () => this.#databases.push(opening.result));
         return opening;
       },
     } as unknown as IDBFactory;
@@ -92,6 +94,11 @@ export class Page implements Tab {
     getItem: (key: string) => this.memory.get(key) ?? null,
     setItem: (key: string, value: string) => void this.memory.set(key, value),
   };
+
+  /** Closes the page's IndexedDB connections, as Safari does to a page in the background. */
+  close_database(): void {
+    for (const database of this.#databases.splice(0)) database.close();
+  }
 
   fetch(url: string): Promise<Response> {
     return this.#is_open ? this.#servers.fetch(url) : new Promise(() => undefined);

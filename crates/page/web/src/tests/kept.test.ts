@@ -37,3 +37,51 @@ test("a page that goes on as somebody else than the browser is by now does not t
   two.keep_token(token(1, 4));
   expect(await found()).toHaveLength(0);
 });
+
+/** A logged-in page whose IndexedDB connection the browser has just closed. */
+async function disconnected() {
+  const browser = new Browser(new Servers());
+  const page = browser.open("http://127.0.0.1:1");
+  const reports: (number | string)[] = [];
+  const report = (what: number | string) => void reports.push(what);
+  const kept = await Kept.open(page, { kept: report, unkept: report });
+  await kept.token();
+  kept.keep_token(token(1, 1));
+  await kept.read();
+  page.close_database();
+  const reload = () => Kept.open(browser.open("http://127.0.0.1:1", page), told);
+  return { page, kept, reports, reload };
+}
+
+test("drafts and unsent messages are stored after the browser closed the connection", async () => {
+  const { kept, reports, reload } = await disconnected();
+  kept.keep_drafts(new Uint8Array([1]));
+  kept.keep_drafts(new Uint8Array([2]));
+  kept.keep_outbox(7, new Uint8Array([3]));
+  await expect.poll(() => reports).toEqual([7]);
+  const next = await reload();
+  expect([next.drafts_of(token(1, 1)), ...next.left]).toEqual([new Uint8Array([2]), new Uint8Array([3])]);
+});
+
+test("a renewed token is stored after the browser closed the connection", async () => {
+  const { kept } = await disconnected();
+  kept.keep_token(token(1, 2));
+  await expect.poll(() => kept.token()).toEqual(token(1, 2));
+});
+
+test("logging out removes the token after the browser closed the connection", async () => {
+  const { kept, reload } = await disconnected();
+  // This write fails, too, and its retry must not bring the account back.
+  kept.keep_token(token(2, 1));
+  await kept.forget();
+  expect(await (await reload()).token()).toHaveLength(0);
+});
+
+test("the user is warned if the database can't be reopened", async () => {
+  const { page, kept, reports } = await disconnected();
+  page.database.open = () => {
+    throw new Error("no storage");
+  };
+  kept.keep_outbox(7, new Uint8Array([3]));
+  await expect.poll(() => reports).toEqual([expect.stringContaining("is lost if this page closes")]);
+});

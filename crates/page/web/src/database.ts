@@ -1,0 +1,83 @@
+/** The app's IndexedDB store. Safari closes connections of its own accord, so this one can be reopened. */
+
+const STORE = "kept";
+
+export class Database {
+  readonly #factory: IDBFactory;
+  #connection: IDBDatabase;
+  #reopening: Promise<boolean> | undefined;
+
+  private constructor(factory: IDBFactory, connection: IDBDatabase) {
+    this.#factory = factory;
+    this.#connection = connection;
+  }
+
+  /** Fails if the browser offers no storage. */
+  static async open(factory: IDBFactory): Promise<Database> {
+    return new Database(factory, await connect(factory));
+  }
+
+  /** Replaces the connection after a failure. Resolves to whether that worked. */
+  reopen(): Promise<boolean> {
+    const replace = (connection: IDBDatabase) => {
+      // Transactions that have started still finish.
+      this.#connection.close();
+      this.#connection = connection;
+      return true;
+    };
+    this.#reopening ??= connect(this.#factory)
+      .then(replace, () => false)
+      .finally(() => (this.#reopening = undefined));
+    return this.#reopening;
+  }
+
+  /**
+   * Runs `work` in a transaction, before returning, and resolves to its result once the transaction is committed.
+   *
+   * A relaxed write survives a killed browser. Only a power cut may lose it, and waiting for the disk would delay every
+   * message.
+   */
+  transact<T>(
+    mode: IDBTransactionMode,
+    work: (store: IDBObjectStore) => T,
+    durability: IDBTransactionDurability = "relaxed",
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const transaction = this.#connection.transaction(STORE, mode, { durability });
+      const result = work(transaction.objectStore(STORE));
+      transaction.oncomplete = () => {
+        resolve(result);
+      };
+      transaction.onabort = () => {
+        reject(transaction.error ?? new Error("the transaction was aborted"));
+      };
+    });
+  }
+
+  /** Like `transact`, but tries once more on a new connection if it fails. */
+  async transact_or_retry<T>(
+    mode: IDBTransactionMode,
+    work: (store: IDBObjectStore) => T,
+    durability?: IDBTransactionDurability,
+  ): Promise<T> {
+    try {
+      return await this.transact(mode, work, durability);
+    } catch (error) {
+      if (!(await this.reopen())) throw error;
+      return this.transact(mode, work, durability);
+    }
+  }
+}
+
+function connect(factory: IDBFactory): Promise<IDBDatabase> {
+  return new Promise((resolve, reject) => {
+    const opening = factory.open("chatty", 1);
+    opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
+    opening.onsuccess = () => {
+      resolve(opening.result);
+    };
+    opening.onerror = () => {
+      reject(opening.error ?? new Error("the database can't be opened"));
+    };
+  });
+}
