@@ -1,11 +1,9 @@
 // The keys, for whoever asks.
 
-import { KEYS } from "./keys";
-import { isMac } from "./list";
+import { KEYS, labelOf } from "./keys";
 import { Sheet } from "./sheet";
 
 export function KeysSheet({ onClose }: { onClose: () => void }) {
-  const nameOf = (keys: string) => (isMac() ? keys.replace("Ctrl", "⌘").replace("Alt", "⌥") : keys);
   return (
     <Sheet name="Keys" look="middle" onClose={onClose}>
       <h2>Keys</h2>
@@ -13,7 +11,7 @@ export function KeysSheet({ onClose }: { onClose: () => void }) {
         {KEYS.map(([keys, does]) => (
           <div key={keys}>
             <dt>
-              <kbd>{nameOf(keys)}</kbd>
+              <kbd>{labelOf(keys)}</kbd>
             </dt>
             <dd>{does}</dd>
           </div>

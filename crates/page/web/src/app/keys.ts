@@ -1,6 +1,13 @@
 // What each key does that belongs to no field. Keys of the text are the box's.
 
-import { isMac } from "./list";
+export const isMac = () => /Mac|iPhone|iPad/.test(navigator.userAgent);
+
+/** The modifier of the shortcuts with a letter or digit. On a Mac, Option types characters such as `@` and `ą`. */
+export const shortcutKey = () => (isMac() ? "Control" : "Alt");
+
+/** How a shortcut of `KEYS` is written on this system. */
+export const labelOf = (keys: string) =>
+  isMac() ? keys.replace("Ctrl", "⌘").replace("Alt ↑", "⌥ ↑").replace("Alt", "⌃") : keys;
 
 export type Turn = "page_up" | "page_down" | "row_up" | "row_down" | "oldest";
 
@@ -47,19 +54,29 @@ function letterOf({ key, code }: KeyboardEvent): string {
   return /^[a-z0-9]$/i.test(key) ? key.toLowerCase() : code.replace(/^(Key|Digit)/, "").toLowerCase();
 }
 
+function shortcutOf(event: KeyboardEvent): Do | null {
+  const letter = letterOf(event);
+  if (letter === "a") return "next_with_news";
+  if (letter === "u") return "first_new";
+  return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;
+}
+
 export function doOf(event: KeyboardEvent, { isText, isEmpty }: Place): Do | null {
   const { key, altKey, shiftKey } = event;
-  const isControl = event.ctrlKey || event.metaKey;
-  if (isControl) return letterOf(event) === "k" && !altKey && !shiftKey ? "jump" : null;
+  if (event.ctrlKey || event.metaKey) {
+    if (altKey || shiftKey) return null;
+    if (letterOf(event) === "k") return "jump";
+    if (!isMac() || event.metaKey) return null;
+    const shortcut = shortcutOf(event);
+    // Within a text, Control and a letter move the cursor or edit.
+    return isText && !isEmpty && typeof shortcut === "string" ? null : shortcut;
+  }
   if (event.getModifierState("AltGraph")) return null;
   if (altKey) {
     if (key === "ArrowUp" || key === "ArrowDown") return { by: key === "ArrowUp" ? -1 : 1 };
-    // There Alt writes letters, which some languages need.
-    if (isMac() && isText && !isEmpty) return null;
-    const letter = letterOf(event);
-    if (letter === "a") return "next_with_news";
-    if (letter === "u") return "first_new";
-    return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;
+    // Some browsers hide that they run on a Mac.
+    const isTyping = isMac() || key === "@" || key === "#";
+    if (!isTyping) return shortcutOf(event);
   }
   if (key === "Escape") return "newest";
   if (key === "PageUp" || key === "PageDown") return { turn: key === "PageUp" ? "page_up" : "page_down" };
