@@ -157,3 +157,24 @@ fn whoever_mistypes_a_room_at_a_terminal_is_told_how_to_take_it_back() {
     session.says("/delete lobbby");
     session.hides("lobbby");
 }
+
+#[test]
+fn an_outsider_cannot_capture_a_private_room_by_taking_its_former_name() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
+    bob.ok(&["rooms"]);
+    ann.ok(&["group", "bob", "--name", "hush"]);
+    ann.ok(&["rename", "hush", "hush2"]);
+    let ran = eve.run(&["new", "hush"]);
+    assert_eq!(ran.status.code(), Some(1), "{ran:?}");
+    assert!(ran.errors.contains("the name hush is taken"), "{ran:?}");
+    bob.say("hush", "secret");
+    assert_eq!(texts(&eve.run(&["history", "hush"]).objects), [""; 0]);
+    assert_eq!(texts(&ann.ok(&["history", "hush2"])), ["secret"]);
+
+    ann.ok(&["delete", "hush2"]);
+    for name in ["hush", "hush2"] {
+        let why = eve.refused(&["join", name]);
+        assert!(why.contains("is taken"), "{why}");
+    }
+}

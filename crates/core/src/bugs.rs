@@ -94,6 +94,8 @@ mod chosen {
         AccessUnnamed = "access-unnamed",
         /// Lines of closed rooms do not name who was suspended.
         SuspensionUnnamed = "suspension-unnamed",
+        /// Private messages do not depend on revoked devices and changed passwords.
+        RevocationUnnamed = "revocation-unnamed",
         /// A line is shown before it is known who was put out.
         WithheldShown = "withheld-shown",
         /// Pages have lines that are not to be shown yet.
@@ -128,6 +130,10 @@ mod chosen {
         DeadNameReturns = "dead-name-returns",
         /// A line reaches the room that has the name now, whichever had it when the line was written.
         NameTakesLines = "name-takes-lines",
+        /// Anyone can take a former name of a private room.
+        PrivateNameFree = "private-name-free",
+        /// A name of a private room silently leads its members to another room that got the name.
+        PrivateNameMisleads = "private-name-misleads",
         /// A private group is the room of its name, whoever is in that elsewhere.
         GroupsMeet = "groups-meet",
         /// A private group is an open room until its door has arrived.

@@ -41,7 +41,7 @@ impl Stage<'_> {
     }
 
     /// Somebody logs in on his phone, and attaches there. Returns his session and his token.
-    fn logs_in(&mut self, n: usize, name: &str) -> Played<(Visitor, Vec<u8>)> {
+    pub(super) fn logs_in(&mut self, n: usize, name: &str) -> Played<(Visitor, Vec<u8>)> {
         let (who, request, mid) = (self.visit(n), self.request_id(), self.mid());
         let (password, device) = (Secret::new(PASSWORD), "phone".into());
         let login = Login { name: name.into(), password, device };
@@ -57,7 +57,7 @@ impl Stage<'_> {
     }
 
     /// The phone of somebody who asks for his devices for the first time.
-    fn phone_of(&mut self, whose: &Guest) -> Played<DeviceId> {
+    pub(super) fn phone_of(&mut self, whose: &Guest) -> Played<DeviceId> {
         self.ask_feature(whose.id, &Devices {})?;
         self.told(whose.id, |item| match item {
             Item::Fact(fact) => {

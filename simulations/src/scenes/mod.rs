@@ -8,6 +8,7 @@ mod accounts;
 mod again;
 mod doors;
 mod names;
+mod privacy;
 mod rooms;
 mod stage;
 mod visitors;
@@ -118,6 +119,16 @@ scenes! {
     LineBeforeSuspension = "line-before-suspension": doors::a_line_comes_before_a_suspension,
     /// Somebody asks to join a room that he is in, is put out, and his program asks again.
     MemberJoinsAgain = "member-joins-again": again::a_member_asks_to_join_again,
+    /// An outsider tries to take the former name of a private room.
+    FormerPrivateName = "former-private-name": privacy::an_outsider_wants_a_former_name,
+    /// An outsider takes a private room's name on the other side of a partition.
+    PrivateNameAcrossCut = "private-name-across-cut": privacy::a_name_is_taken_across_a_partition,
+    /// Private messages reach a server before the revocation of a device does.
+    MessageBeforeRevocation = "message-before-revocation": privacy::a_device_is_revoked,
+    /// Private messages reach a server before a password change does.
+    MessageBeforePassword = "message-before-password": privacy::a_password_is_changed,
+    /// Private messages reach a server before a guest's registration does.
+    MessageBeforeRegistration = "message-before-registration": privacy::a_guest_registers,
 }
 
 /// Something that is played in a world.

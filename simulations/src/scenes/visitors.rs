@@ -196,8 +196,19 @@ impl Stage<'_> {
 
     /// He says something in a room, under that id.
     pub(super) fn says(&mut self, who: Visitor, room: &str, text: &str, mid: Mid) -> Played<Item> {
+        self.sends(who, &Target::Room(room.into()), text, mid)
+    }
+
+    /// Sends a message to a room or a user, under that id.
+    pub(super) fn sends(
+        &mut self,
+        who: Visitor,
+        to: &Target,
+        text: &str,
+        mid: Mid,
+    ) -> Played<Item> {
         self.ask(who, |request| {
-            let (to, text) = (Target::Room(room.into()), text.into());
+            let (to, text) = (to.clone(), text.into());
             Request::Send(Send { request, to, mid, text, level: Level::Stored })
         })
     }
@@ -206,6 +217,7 @@ impl Stage<'_> {
     pub(super) fn was_shown(&self, who: Visitor, text: &str) -> bool {
         let says = |line: &Line| match line.event.body() {
             Some(Body::Msg(message)) => message.text == text,
+            Some(Body::Direct(message)) => message.text == text,
             _ => false,
         };
         let shows = |item: &Item| lines_of(item).iter().any(says).then_some(());

@@ -82,7 +82,7 @@ impl Chat {
             balance: Balance::default(),
             tails: Tails::load(loaded),
             marks: Marks::default(),
-            withheld: Withheld::default(),
+            withheld: Withheld::load(loaded),
             addresses: Addresses::default(),
             listeners: Listeners::default(),
             places: Vec::new(),

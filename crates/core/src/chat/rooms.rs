@@ -29,6 +29,7 @@ use crate::types::vector::Vector;
 
 use called::Called;
 pub use called::Meant;
+pub(crate) use called::Naming;
 
 /// Shared state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

@@ -9,6 +9,10 @@
 //! A suspension takes reading away in all rooms, and another owner of the cluster does so in those that the old one
 //! never joined. Both are kept in the cluster's own room, and lines name them only while some server may lack them.
 //!
+//! The same goes for revocations, which end tokens: a revoked device, a new password, or a guest's first password.
+//! Messages name those of all accounts, because the accepting server may not know every member of the room yet. Direct
+//! messages name suspensions and revocations too.
+//!
 //! All later lines of that log wait behind it, because to a client a line proves that it has those before it. That
 //! costs little. The server that wrote the line has all that it names, and passes that on. So only lines of a server
 //! that died, whose log has ended, wait for long.
@@ -20,17 +24,21 @@
 //! A message counts as replicated only together with all that its line names. Otherwise the loss of a few disks could
 //! leave it on servers that may not show it.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::Chat;
+use super::accounts::{ACCOUNT, Access, PASSWORD};
+use super::features::devices;
 use super::features::doors::{Door, Rules};
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::node::Node;
-use crate::store::Batch;
-use crate::types::event::{ACCESS_MAX, Change, Event, Kick, Leave, Msg};
+use crate::store::register::{Register, RegisterKey, write_of};
+use crate::store::{Batch, Loaded};
+use crate::types::event::{ACCESS_MAX, Change, Direct, Event, Kick, Leave, Msg};
 use crate::types::id::{EventId, Log, RoomId};
 use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
@@ -65,6 +73,8 @@ pub(crate) struct Withheld {
     all_here: Option<Time>,
     /// Where each log last changed who may read in a room; for [`RoomId::cluster`], in all rooms.
     changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
+    /// The last revocation in each log.
+    revocations: BTreeMap<Log, Key>,
     /// Lines of this server's own log, and what they name that is not replicated yet.
     own: VecDeque<(u64, Vec<EventId>)>,
 }
@@ -83,6 +93,29 @@ const fn changes_access(event: &Event) -> bool {
 }
 
 impl Withheld {
+    /// The state after a start, with the revocations that are on the disk.
+    pub(crate) fn load(loaded: &Loaded) -> Self {
+        let mut withheld = Self::default();
+        for (register, value) in &loaded.registers {
+            withheld.note_revocation(register, value);
+        }
+        withheld
+    }
+
+    /// Remembers a write if it ends tokens.
+    fn note_revocation(&mut self, register: &RegisterKey, value: &Register) {
+        let Register::Feature { key, merge, .. } = value else { return };
+        let revokes = match register {
+            RegisterKey::Feature(ACCOUNT, _, PASSWORD) => true,
+            RegisterKey::Feature(devices::KEPT, ..) => *merge == Access::TakenBack.merge(),
+            _ => false,
+        };
+        if revokes && !bug!(RevocationUnnamed) {
+            let last = self.revocations.entry(key.event().log).or_insert(*key);
+            *last = (*key).max(*last);
+        }
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.logs.is_empty() && self.left_out.is_empty()
     }
@@ -99,6 +132,9 @@ impl Withheld {
         for entry in batch.entries.iter().filter(|entry| changes_access(&entry.event)) {
             self.coming.insert(entry.event.id(entry.log));
             self.changes.remove(&entry.event.room);
+            if let Some((register, value)) = write_of(entry.log, &entry.event) {
+                self.note_revocation(&register, &value);
+            }
         }
     }
 
@@ -109,7 +145,7 @@ impl Withheld {
 
     /// Whether a line names something that does not count here yet.
     fn lacks(&self, node: &Node, line: &Line) -> bool {
-        if line.event.kind != Msg::KIND || bug!(WithheldShown) {
+        if !matches!(line.event.kind, Msg::KIND | Direct::KIND) || bug!(WithheldShown) {
             return false;
         }
         let is_here = |event: &EventId| {
@@ -144,9 +180,9 @@ impl Withheld {
             *since = key.min(*since);
             return;
         }
-        let waiting = Waiting { line: line.clone(), from };
         let log = self.logs.entry(key.event().log).or_default();
-        if log.insert(key.seq, waiting).is_none() {
+        if let Entry::Vacant(vacant) = log.entry(key.seq) {
+            vacant.insert(Waiting { line: line.clone(), from });
             self.lines += 1;
             (self.all_here, self.told) = (None, None);
         }
@@ -212,23 +248,37 @@ impl Withheld {
         ready
     }
 
-    /// What a line that is said in a room now has to name.
+    /// The changes that a new message has to name. `room` is `None` for a direct message.
     pub(crate) fn newest_changes(
         &mut self,
         rooms: &Rooms,
         node: &Node,
-        room: RoomId,
+        room: Option<RoomId>,
     ) -> Vec<EventId> {
-        if Rules::of(rooms, room).door == Door::Open || bug!(AccessUnnamed) {
+        if room.is_some_and(|room| Rules::of(rooms, room).door == Door::Open) || bug!(AccessUnnamed)
+        {
             return Vec::new();
         }
-        let mut others = self.changes_elsewhere(rooms, node, room);
+        let mut others =
+            room.map_or_else(Vec::new, |room| self.changes_elsewhere(rooms, node, room));
         let newest = others.iter().max().copied();
         if !bug!(SuspensionUnnamed) {
             others.extend(self.changes_elsewhere(rooms, node, RoomId::cluster()));
         }
         others.retain(|key| Some(*key) == newest || !is_everywhere(node, key.event()));
         others.sort_unstable_by(|one, other| other.cmp(one));
+        // Revocations come last, so that those of unrelated accounts never displace a change of this room.
+        let is_needed = |key: &Key| {
+            let event = key.event();
+            let is_implied = |other: &Key| other.event().log == event.log && other.seq >= event.seq;
+            event.log != node.own_log()
+                && !is_everywhere(node, event)
+                && !others.iter().any(is_implied)
+        };
+        let mut revocations: Vec<Key> =
+            self.revocations.values().copied().filter(is_needed).collect();
+        revocations.sort_unstable_by(|one, other| other.cmp(one));
+        others.extend(revocations);
         others.truncate(ACCESS_MAX);
         others.into_iter().map(Key::event).collect()
     }
@@ -312,8 +362,6 @@ mod tests {
     use super::*;
     use crate::chat::features::{SINCE, doors};
     use crate::kit::{self, WALL_MS};
-    use crate::store::Loaded;
-    use crate::store::register::{Register, RegisterKey};
     use crate::types::event::{Besides, Body, Merge};
     use crate::types::id::{AccountId, Mid, Origin};
     use crate::types::rng::Rng;
@@ -390,7 +438,7 @@ mod tests {
         rooms.write_for_tests(RegisterKey::Feature(doors::KEPT, room, 1), closed);
         withheld.changes =
             (0..).take(ROOMS_MAX).map(|n| (RoomId::new(n), BTreeMap::new())).collect();
-        withheld.newest_changes(&rooms, &node, room);
+        withheld.newest_changes(&rooms, &node, Some(room));
         withheld.assert_invariants();
         assert!(withheld.changes.contains_key(&room));
     }

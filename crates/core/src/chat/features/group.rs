@@ -20,6 +20,7 @@ use super::whom::Whom;
 use super::{Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::bugs::bug;
 use crate::chat::access;
+use crate::chat::rooms::Naming;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::name::check_direction;
@@ -130,7 +131,8 @@ impl Group {
         for nth in 1..=NAMES_MAX {
             let name = name_of(&nicks, nth);
             let room = turn.room_of(&name)?;
-            if turn.is_free(room) || is_there(turn, room, people) {
+            let unreserved = turn.rooms().check_unreserved(turn.account(), &name, Naming::Explicit);
+            if (turn.is_free(room) && unreserved.is_ok()) || is_there(turn, room, people) {
                 return Ok((room, name));
             }
         }

@@ -7,11 +7,13 @@
 //! 3. the room that was called so last, unless that one was deleted: then the name is free.
 //!
 //! So every room is found by what it is called. Where its name alone would find another room, a mark is added.
+//! Names of private rooms have extra protection: see `called/private.rs`.
 //!
 //! All this follows from the registers, in whatever order they come, and so does what a name found earlier: see
 //! `called/meant.rs`. Rooms that still have their first name, and the id that follows from it, take no space here.
 
 mod meant;
+mod private;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -24,6 +26,7 @@ use crate::types::name::fold;
 use crate::types::time::{Hlc, Key};
 
 pub use meant::Meant;
+pub(crate) use private::Naming;
 
 /// Later than everything that is known: the present.
 const NOW: u64 = u64::MAX;

@@ -11,6 +11,7 @@ use crate::chat::features::Refusal;
 use crate::chat::features::doors::Rules;
 use crate::chat::features::mine::With;
 use crate::node::Node;
+use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
@@ -106,12 +107,17 @@ impl Chat {
         self.rooms.is_member(room, account) || self.presence.is_in(room, account)
     }
 
-    /// The sessions that have a room open.
-    pub(crate) fn sessions_in(&self, room: RoomId) -> Vec<SessionId> {
-        self.sessions.here.in_room(room).collect()
+    /// The sessions that receive the messages of a room or a direct conversation.
+    pub(crate) fn sessions_in(&self, room: RoomId) -> BTreeSet<SessionId> {
+        match self.rooms.register(&RegisterKey::Direct(room)) {
+            Some(Register::Direct { low, high }) => {
+                [*low, *high].into_iter().flat_map(|who| self.sessions.taking_direct(who)).collect()
+            }
+            _ => self.sessions.here.in_room(room).collect(),
+        }
     }
 
-    /// The accounts of those sessions.
+    /// The accounts that have a room open.
     pub(super) fn accounts_in(&self, room: RoomId) -> BTreeSet<AccountId> {
         self.sessions.here.in_room(room).map(|id| self.sessions.account(id)).collect()
     }

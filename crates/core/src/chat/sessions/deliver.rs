@@ -72,7 +72,7 @@ impl RoomLine {
 
 impl Sessions {
     /// The sessions of an account that take direct messages.
-    fn taking_direct(&self, account: AccountId) -> impl Iterator<Item = SessionId> + '_ {
+    pub(super) fn taking_direct(&self, account: AccountId) -> impl Iterator<Item = SessionId> + '_ {
         let takes = move |id: &SessionId| self.all.get(id).is_some_and(|s| s.client.direct);
         self.here.of(account).filter(takes)
     }

@@ -5,6 +5,7 @@ use super::send::MORE;
 use super::turn::Turn;
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
+use crate::chat::rooms::Naming;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Body, RoomCreate};
@@ -29,10 +30,12 @@ impl Chat {
         now: Now,
         id: SessionId,
         (room, name): (RoomId, &str),
+        naming: Naming,
     ) -> Result<(), Refusal> {
         if !self.is_free(room) {
             return Ok(());
         }
+        self.rooms.check_unreserved(self.sessions.account(id), name, naming)?;
         self.check_name(node, now, name)?;
         let limits = &node.config.limits;
         if self.rooms.count() + self.sessions.coming.creating.len() >= limits.rooms {
@@ -85,7 +88,7 @@ impl Turn<'_> {
 
     /// Makes a room, which is the asker's.
     pub(crate) fn found(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
-        self.chat.check_found(self.node, self.now, self.id, (room, name))?;
+        self.chat.check_found(self.node, self.now, self.id, (room, name), Naming::Explicit)?;
         self.chat.create_room(self.node, self.now, self.id, (room, name), self.mid)
     }
 

@@ -27,7 +27,8 @@ impl Chat {
         attach: &Attach,
         place: u64,
     ) {
-        let within = self.withheld.shown(node.broadcast.durable());
+        // Withheld messages are read too. After a restart, this is how those behind a withheld one are found.
+        let within = node.broadcast.durable().clone();
         let takes_direct = attach.direct == Direct::Take;
         if attach.cursor.is_empty() {
             let rooms: Vec<_> =
@@ -80,10 +81,7 @@ impl Chat {
         let Stage::Reading(place, _) = attaching.stage else { return };
         let cursor = attaching.attach.cursor.clone();
         match rows {
-            Rows::Since(lines) => {
-                let lines = self.withheld.sift(node, lines);
-                self.show_all(node, now, id, lines);
-            }
+            Rows::Since(lines) => self.show_all(node, now, id, lines),
             Rows::Waiting(lines, cut) => {
                 self.show_all(node, now, id, lines);
                 for (room, since) in cut {
@@ -112,7 +110,9 @@ impl Chat {
         lines: Vec<crate::wire::session::Line>,
     ) {
         for line in lines {
-            self.show_to(node, now, id, &RoomLine::of(line));
+            if !self.withheld.keep_back(node, &line, None) {
+                self.show_to(node, now, id, &RoomLine::of(line));
+            }
         }
     }
 

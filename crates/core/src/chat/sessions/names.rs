@@ -10,7 +10,7 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::access::{self, Deed, Denied, Glimpse};
 use crate::chat::features::Refusal;
-use crate::chat::rooms::Meant;
+use crate::chat::rooms::{Meant, Naming};
 use crate::node::Node;
 use crate::store::Query;
 use crate::types::event::Identity;
@@ -35,7 +35,11 @@ impl Chat {
         let room = match by_id {
             Some(room) if self.is_room(node, (room, name)) => room,
             Some(_) => NOWHERE,
-            None => self.room_of(node, id, name)?,
+            None => {
+                let room = self.room_of(node, id, name)?;
+                self.rooms.check_unambiguous(self.sessions.account(id), name, room)?;
+                room
+            }
         };
         Ok((room, name))
     }
@@ -235,8 +239,9 @@ impl Chat {
 }
 
 impl Turn<'_> {
-    /// See [`Chat::check_name`].
+    /// Whether the user may give a room that name: it is not reserved, and passes [`Chat::check_name`].
     pub(crate) fn check_name(&self, name: &str) -> Result<(), Refusal> {
+        self.rooms().check_unreserved(self.account(), name, Naming::Explicit)?;
         self.chat.check_name(self.node, self.now, name)
     }
 

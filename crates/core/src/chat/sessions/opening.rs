@@ -10,6 +10,7 @@ use super::turn::Turn;
 use crate::chat::Chat;
 use crate::chat::access::Deed;
 use crate::chat::features::{Close, Open, Refusal};
+use crate::chat::rooms::Naming;
 use crate::node::Node;
 use crate::store::register::{Membership, RegisterKey};
 use crate::store::{Query, is_kept};
@@ -66,7 +67,7 @@ impl Chat {
                 let nick = self.nick_of(account);
                 let body = Body::Join(Join { nick });
                 Self::check_writable(node, open.request)?;
-                self.check_found(node, now, id, (room, name))?;
+                self.check_found(node, now, id, (room, name), Naming::Implicit)?;
                 // Whether he joined tells whether all was done: a server may die between the two writes.
                 self.create_room(node, now, id, (room, name), None)?;
                 self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;

@@ -19,13 +19,16 @@ use crate::bugs::bug;
 use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::doors::{Door, Rules};
+use crate::chat::rooms::Naming;
 use crate::node::Node;
 use crate::store::is_below_floor;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
 use crate::types::id::{AccountId, EventId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::manner::Manner;
 use crate::types::time::{Key, Now, Time};
-use crate::wire::session::{Item, Level, Line, Replicated, Send, Sent, Target, Why, check_text};
+use crate::wire::session::{
+    Item, Level, Line, Replicated, Send, Sent, Target, Why, check_text, id_and_name,
+};
 
 /// How long a message that was refused as busy is waited for, after the time it was told to come again.
 const AWAITED: Duration = Duration::from_secs(3);
@@ -201,10 +204,15 @@ impl Chat {
             let why = "the message id's time is in the future: make it from the server's clock";
             return Err(refusal(request, Why::BadMid, why));
         }
-        if let Some(name) = send.to.room_name() {
+        if let Target::Room(said) = &send.to {
+            let (by_id, name) = id_and_name(said);
+            if by_id.is_none() {
+                let account = self.sessions.account(id);
+                self.rooms.check_unambiguous(account, name, room).map_err(refused)?;
+            }
             // Whoever was put out says nothing new there. What he said before stands, also when he says it again.
             self.check_saying(node, now, (id, request), (room, name))?;
-            self.check_found(node, now, id, (room, name)).map_err(refused)?;
+            self.check_found(node, now, id, (room, name), Naming::Implicit).map_err(refused)?;
         }
         let begins = matches!(body, Body::Direct(_)) && !self.rooms.has_direct(room);
         if begins {
@@ -224,10 +232,8 @@ impl Chat {
         }
         let mut bytes = body.encode();
         let mentions = self.mentioned(room, account, body);
-        let access = match body {
-            Body::Msg(_) => self.withheld.newest_changes(&self.rooms, node, room),
-            _ => Vec::new(),
-        };
+        let in_room = matches!(body, Body::Msg(_)).then_some(room);
+        let access = self.withheld.newest_changes(&self.rooms, node, in_room);
         let besides = Besides { mentions, access, manner: meant(body) };
         if besides != Besides::default() {
             bytes.extend(besides.encode());

@@ -179,8 +179,8 @@ bodies! {
 pub struct Besides {
     /// The accounts that it names, up to [`MENTIONS_MAX`], as the accepting server understood the names.
     pub mentions: Vec<AccountId>,
-    /// In a room that is not open: the last changes of who may read there, up to [`ACCESS_MAX`], as far as the
-    /// accepting server knew them. A server that lacks one of these does not show the line yet.
+    /// For a direct message or one in a private room: the last changes of who may read it, up to [`ACCESS_MAX`], as
+    /// far as the accepting server knew them. A server that lacks one of these does not show the message yet.
     pub access: Vec<EventId>,
     /// How it is meant.
     pub manner: Manner,

@@ -6,7 +6,9 @@ use super::mine::follow;
 use super::withheld::Elsewhere;
 use super::world::*;
 use crate::chat::features::doors::{Door, Listing, SetRoom};
+use crate::chat::features::group::Group;
 use crate::chat::features::names::{DELETED, DeleteRoom, FindRoom, KEPT, MakeRoom, RenameRoom};
+use crate::chat::features::whom::Whom;
 use crate::chat::features::{Close, Feature, History, ListRooms, Mark, Open, Topic, Who};
 use crate::chat::sessions::expected::Knows;
 use crate::config::Limits;
@@ -511,4 +513,136 @@ fn a_room_is_called_as_its_founder_wrote_it_in_the_fewest_characters() {
     world.open(ann, "Cafe\u{301}", Mode::Join);
     let rooms = world.replica.rooms();
     assert_eq!(rooms.find("cafe\u{301}").and_then(|room| rooms.name(room)), Some("Caf\u{e9}"));
+}
+
+const TAKEN: &str = "Conflict: the name tea is taken; choose another name";
+
+fn make_private(world: &mut World, id: SessionId) {
+    let (room, door) = (RoomId::public("tea"), Some(Door::Invited));
+    assert_eq!(asks(world, id, &SetRoom { room, door, listing: None, writers: None }), "done");
+}
+
+fn group(name: Option<&str>, with: &str, world: &World) -> Group {
+    let people = vec![Whom::Account(world.replica.rooms().account(with).unwrap())];
+    Group { name: name.map(str::to_owned), people }
+}
+
+fn joins(world: &mut World, id: SessionId, room: &str) -> String {
+    let open = |n| Open { request: RequestId(n), room: room.into(), last: 0, mode: Mode::Join };
+    answer(&world.asks(id, |n| open(n).into())).to_owned()
+}
+
+fn sends(world: &mut World, id: SessionId, name: &str) -> String {
+    let mid = world.request().0.into();
+    world.say(id, room(name), mid, "secret");
+    answer(&world.heard(id)).to_owned()
+}
+
+#[test]
+fn an_outsider_cannot_take_a_former_name_of_a_private_room() {
+    for private_first in [true, false] {
+        let (mut world, ann, bob) = tea(1);
+        let (eve, _) = world.guest("eve");
+        world.open(eve, "cup", Mode::Join);
+        if private_first {
+            make_private(&mut world, ann);
+        }
+        assert_eq!(rename(&mut world, ann, "tea", "soup"), "done");
+        make_private(&mut world, ann);
+        assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
+        assert_eq!(rename(&mut world, eve, "cup", "tea"), TAKEN);
+        assert!(rename(&mut world, eve, "cup", "ＴＥＡ").starts_with("Conflict"));
+        let with_bob = group(Some("tea"), "bob", &world);
+        assert!(asks(&mut world, eve, &with_bob).starts_with("Conflict"));
+        world.pass_ms(3000);
+        sends(&mut world, bob, "tea");
+        assert_eq!(said_in(&world), [RoomId::public("tea")]);
+    }
+}
+
+#[test]
+fn a_member_can_reuse_a_former_name_of_a_private_room_and_a_former_member_cannot() {
+    let (mut world, ann, bob) = tea(1);
+    make_private(&mut world, ann);
+    rename(&mut world, ann, "tea", "soup");
+    let leave = |n| Close { request: RequestId(n), room: "soup".into(), mode: CloseMode::Leave };
+    world.asks(bob, |n| leave(n).into());
+    assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), TAKEN);
+    assert_eq!(asks(&mut world, ann, &MakeRoom { name: "tea".into() }), "done");
+    world.pass_ms(3000);
+    assert_eq!(sends(&mut world, bob, "tea"), "replicated on 1");
+    assert_eq!(said_in(&world), [RoomId::public("tea").successor()]);
+}
+
+#[test]
+fn the_name_of_a_deleted_private_room_is_reused_only_by_a_member_and_on_purpose() {
+    let (mut world, ann, bob) = tea(1);
+    let (eve, _) = world.guest("eve");
+    make_private(&mut world, ann);
+    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    world.pass_ms(6001);
+    let with_ann = group(Some("tea"), "ann", &world);
+    assert_eq!([joins(&mut world, eve, "tea"), sends(&mut world, eve, "tea")], [TAKEN; 2]);
+    assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), TAKEN);
+    assert_eq!(asks(&mut world, eve, &with_ann), TAKEN);
+
+    // A script that keeps posting must not create a public room.
+    let was =
+        "Conflict: tea was a private room; to reuse its name, create a room with `new` or `group`";
+    assert_eq!([joins(&mut world, bob, "tea"), sends(&mut world, bob, "tea")], [was; 2]);
+    assert!(asks(&mut world, bob, &with_ann).starts_with("open tea"));
+    assert_eq!(sends(&mut world, ann, "tea"), "replicated on 1");
+}
+
+#[test]
+fn a_group_without_a_name_skips_names_that_are_reserved() {
+    let (mut world, ann, _) = tea(1);
+    let (eve, _) = world.guest("eve");
+    rename(&mut world, ann, "tea", "eve-bob");
+    make_private(&mut world, ann);
+    asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
+    world.pass_ms(6001);
+    let with_bob = group(None, "bob", &world);
+    assert_eq!(asks(&mut world, eve, &with_bob), "open eve-bob-2: ");
+}
+
+#[test]
+fn a_name_that_an_outsider_took_before_the_room_became_private_is_ambiguous_for_its_members() {
+    let (mut world, ann, _) = tea(1);
+    let (eve, _) = world.guest("eve");
+    rename(&mut world, ann, "tea", "soup");
+    assert_eq!(asks(&mut world, eve, &MakeRoom { name: "tea".into() }), "done");
+    make_private(&mut world, ann);
+    follow(&mut world, ann);
+    world.pass_ms(3000);
+
+    let other = format!("tea~{:06x}", RoomId::public("tea").successor().bits() >> 104);
+    let ambiguous = format!(
+        "Conflict: tea is ambiguous: a private room you have been in has or had that name; use soup for that \
+         room; use {other} for the other room"
+    );
+    assert_eq!(sends(&mut world, ann, "tea"), ambiguous);
+    assert_eq!(joins(&mut world, ann, "tea"), ambiguous);
+    assert_eq!(asks(&mut world, ann, &FindRoom { name: "tea".into() }), ambiguous);
+    assert_eq!(said_in(&world), []);
+    assert_eq!(sends(&mut world, eve, "tea"), "replicated on 1", "others are not affected");
+    assert_eq!(joins(&mut world, ann, &other), "open tea: ");
+    assert_eq!(
+        sends(&mut world, ann, "tea"),
+        "replicated on 1",
+        "joining it settles which is meant"
+    );
+}
+
+#[test]
+fn the_suffixed_name_of_a_private_room_is_reserved_too() {
+    let (mut world, ann, bob) = tea(1);
+    let (eve, _) = world.guest("eve");
+    make_private(&mut world, ann);
+    let name = format!("tea~{:06x}", RoomId::public("tea").bits() >> 104);
+    assert_eq!(sends(&mut world, bob, &name), "replicated on 1");
+    rename(&mut world, ann, "tea", "soup");
+    assert!(sends(&mut world, bob, &name).starts_with("Conflict"));
+    assert!(asks(&mut world, eve, &MakeRoom { name }).starts_with("Conflict"));
+    assert_eq!(world.replica.rooms().count(), 1);
 }

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use super::world::*;
+use crate::chat::accounts;
 use crate::chat::features::doors::{Door, SetRoom};
 use crate::chat::features::mine::Follow;
 use crate::chat::features::{History, Open, ban, let_in, suspend};
 use crate::config::Limits;
 use crate::io::Input;
-use crate::types::event::{Besides, Body, CHAIN_START, Change, Event, Join, Merge, Msg};
+use crate::types::event::{Besides, Body, CHAIN_START, Change, Direct, Event, Join, Merge, Msg};
 use crate::types::id::{
     AccountId, EventId, LinkId, Log, Mid, Origin, RequestId, RoomId, SessionId,
 };
@@ -47,11 +48,14 @@ impl Elsewhere {
         self.writes_in(tea(), what)
     }
 
-    fn writes_in(&mut self, room: RoomId, (kind, body): (u16, Vec<u8>)) -> Frame {
+    fn writes_in(&mut self, room: RoomId, what: (u16, Vec<u8>)) -> Frame {
+        self.writes_as(AccountId::new(5), room, what)
+    }
+
+    fn writes_as(&mut self, actor: AccountId, room: RoomId, (kind, body): (u16, Vec<u8>)) -> Frame {
         self.seq += 1;
         let ms = WALL_MS + 1000 + self.seq;
-        let (actor, mid) = (AccountId::new(5), Mid::at(ms, 1));
-        let hlc = Hlc::at_ms(ms);
+        let (hlc, mid) = (Hlc::at_ms(ms), Mid::at(ms, 1));
         let event = Event { seq: self.seq, hlc, wall_ms: ms, room, actor, mid, kind, body };
         self.chain = event.chain(self.chain);
         let (log, base, chain) = (self.log, self.seq, self.chain);
@@ -188,10 +192,7 @@ fn after_a_start_a_line_is_read_from_the_disk_and_waits_all_the_same() {
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
     world.give(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
-    let disk = world.disk.clone().unwrap();
-    let mut again = world_of(Limits::default(), 3, &disk.load());
-    (again.disk, again.now) = (Some(disk), world.now);
-    [2, 3].into_iter().for_each(|n| again.link(n));
+    let mut again = restarted(&world);
     let ids = [of_ann, of_bob].map(|welcome| again.again(&welcome, Vec::new()));
     for id in ids {
         again.take(id);
@@ -254,4 +255,72 @@ fn a_line_that_moves_and_has_to_wait_is_shown_as_moved_then() {
     assert_eq!(world.heard(ann), NOTHING);
     world.give(Input::Frame(LinkId(3), ban));
     assert_eq!(world.heard(ann), ["moved zoe: hello"]);
+}
+
+/// An account's password is set on another server.
+fn sets_password(three: &mut Elsewhere, account: AccountId) -> Frame {
+    let value = postcard::to_allocvec(&(Mid::new(9), "hash")).unwrap();
+    let (nick, feature) = ("ann".into(), accounts::ACCOUNT);
+    let change = Change { nick, feature, about: accounts::PASSWORD, merge: Merge::Last, value };
+    three.writes_as(account, RoomId::own(account), (Change::KIND, change.encode()))
+}
+
+/// A direct message from an account on another server.
+fn sends_direct(two: &mut Elsewhere, to: AccountId, access: Vec<EventId>) -> Frame {
+    let (nick, to_nick, text) = ("zoe".into(), "you".into(), "secret".into());
+    let body = Body::Direct(Direct { nick, to, to_nick, text });
+    let bytes = [body.encode(), Besides { access, ..Besides::default() }.encode()].concat();
+    two.writes_in(RoomId::direct(AccountId::new(5), to), (body.kind(), bytes))
+}
+
+fn restarted(world: &World) -> World {
+    let disk = world.disk.clone().unwrap();
+    let mut again = world_of(Limits::default(), 3, &disk.load());
+    (again.disk, again.now) = (Some(disk), world.now);
+    [2, 3].into_iter().for_each(|n| again.link(n));
+    again
+}
+
+#[test]
+fn a_revoked_token_is_not_shown_a_later_direct_message_even_after_a_restart() {
+    for restarts in [false, true] {
+        let (mut world, [(mut ann, of_ann), (mut bob, of_bob)]) = closed();
+        let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
+        let password = sets_password(&mut three, of_ann.account);
+        for to in [of_ann.account, of_bob.account] {
+            world.give(Input::Frame(LinkId(2), sends_direct(&mut two, to, vec![three.last()])));
+        }
+        if restarts {
+            world = restarted(&world);
+            [ann, bob] = [&of_ann, &of_bob].map(|welcome| world.again(welcome, Vec::new()));
+        }
+        let early = [ann, bob].map(|id| world.heard(id).concat());
+        assert!(!early.concat().contains("secret"), "{early:?}");
+        world.give(Input::Frame(LinkId(3), password));
+        let revoked = world.heard(ann).concat();
+        assert!(revoked.starts_with("BadToken") && !revoked.contains("secret"), "{revoked}");
+        assert_eq!(world.heard(bob), ["zoe to you: secret"], "it was only delayed");
+    }
+}
+
+#[test]
+fn private_messages_name_a_revocation_until_every_server_has_it() {
+    let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
+    let mut three = Elsewhere::new(3);
+    world.give(Input::Frame(LinkId(3), sets_password(&mut three, of_ann.account)));
+    for mut world in [restarted(&world), world] {
+        let bob = world.again(&of_bob, Vec::new());
+        let named = |world: &mut World, mid: u128| {
+            [room("tea"), account(of_ann.account), room("lobby")].map(|to| {
+                world.say(bob, to, mid, "hello");
+                let sent = world.written.iter().rfind(|event| event.identity().is_some());
+                sent.unwrap().besides().access.contains(&three.last())
+            })
+        };
+        assert_eq!(named(&mut world, 1), [true, true, false]);
+        for n in [2, 3] {
+            world.give(Input::Frame(LinkId(n), Frame::Have(Haves { haves: vec![three.have()] })));
+        }
+        assert_eq!(named(&mut world, 2), [false; 3]);
+    }
 }
