@@ -36,16 +36,15 @@ export class Story {
   #lastId = 0;
   #told = 0;
   /** The people who were on a server when it went, until as many are connected again. */
-  #lost: { event: Event; total: number } | null = null;
+  #lost: { event: Event; server: string; before: Status[] } | null = null;
 
   /** Takes in an answer. */
   take(all: Status[], now: number): void {
     this.lostAt = 0;
     const before = new Map(this.all.map((one) => [one.server, one]));
-    const total = peopleOf(this.all);
     for (const one of all) {
       const last = before.get(one.server);
-      if (last && isUp(last) !== isUp(one)) this.#turn(last, one, now, total);
+      if (last && isUp(last) !== isUp(one)) this.#turn(last, one, now);
       else if (last && last.state !== one.state)
         this.#add(`${one.server} was ${last.state}, and is ${one.state}.`, now, one.state !== "ready");
       if (!last && !isUp(one)) this.downSince.set(one.server, 0);
@@ -67,7 +66,7 @@ export class Story {
     this.lostAt = now;
   }
 
-  #turn(last: Status, one: Status, now: number, total: number) {
+  #turn(last: Status, one: Status, now: number) {
     if (isUp(one)) {
       const since = this.downSince.get(one.server);
       this.downSince.delete(one.server);
@@ -81,7 +80,7 @@ export class Story {
       now,
       true,
     );
-    if (left) this.#lost = { event, total };
+    if (left) this.#lost = { event, server: one.server, before: this.all };
   }
 
   #link(before: Map<string, Status>, a: Status, b: Status, now: number) {
@@ -96,19 +95,23 @@ export class Story {
   /** Tells once all who were on a dead server are somewhere else. */
   #welcome(now: number) {
     if (!this.#lost) return;
-    const { event, total } = this.#lost;
-    if (peopleOf(this.all) >= total) {
-      const up = namesOf(this.all.filter(isUp));
+    const { event, server: lost, before } = this.#lost;
+    // If the lost server is back already, it started with nobody.
+    const had = ({ server }: Status) =>
+      server === lost ? 0 : peopleOf(before.filter((one) => one.server === server));
+    const gained = this.all.filter((one) => (one.sessions ?? 0) > had(one));
+    const areBack = peopleOf(this.all) >= peopleOf(before);
+    if (areBack) {
       this.events = this.events.map((one) =>
         one.id === event.id
           ? {
               ...one,
-              text: `${one.text} They were on ${up} within ${lasting(Math.max(1000, now - event.at))}.`,
+              text: `${one.text} They were on ${namesOf(gained)} within ${lasting(Math.max(1000, now - event.at))}.`,
             }
           : one,
       );
     }
-    if (peopleOf(this.all) >= total || now - event.at > RETURN_MS) this.#lost = null;
+    if (areBack || now - event.at > RETURN_MS) this.#lost = null;
   }
 
   #count(all: Status[], now: number) {

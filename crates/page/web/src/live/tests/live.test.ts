@@ -60,6 +60,20 @@ test("what happened is told, with the people who went on elsewhere", () => {
   ]);
 });
 
+test.each([
+  ["s2", cluster(null, 5, 0)],
+  ["s3", cluster(null, 3, 2)],
+  ["s1 and s2", cluster(1, 4, 0)],
+])("only the servers that gained people are named: %s", (names, after) => {
+  const story = new Story();
+  for (const [at, all] of [cluster(2, 3, 0), cluster(null, 3, 0), after].entries()) {
+    story.take(all, 1000 * (at + 1));
+  }
+  expect(story.events.at(-1)?.text).toBe(
+    `s1 stopped answering. 2 people were on it. They were on ${names} within 1 s.`,
+  );
+});
+
 let sites: Site[] = [];
 afterAll(() => Promise.all(sites.map((site) => site.close())));
 
