@@ -13,7 +13,8 @@ use crate::control::{AskError, Otherwise};
 use crate::init::{self, Cluster, InitError, Wanted};
 use crate::run::{self, RunError};
 use crate::say::{say, tell};
-use crate::{again, backup, check, config, control, logging, up};
+use crate::wall::unix_ms;
+use crate::{again, backup, check, config, control, logging, reset_clock, up};
 
 /// Set up, run and look after the servers of chatty.
 ///
@@ -126,6 +127,16 @@ enum Command {
         #[arg(long)]
         dir: Option<PathBuf>,
     },
+    /// Make a stopped server forget the cluster time, after the clocks of most servers were ahead.
+    ///
+    /// Cluster time never goes back by itself. Set the clocks, stop ALL servers, run this for each one, and start them
+    /// again: a server that is left out passes the wrong time back to the others. Messages keep their timestamps, so
+    /// new ones appear above those that are dated in the future.
+    ResetClock {
+        /// Its configuration file.
+        #[arg(long)]
+        config: PathBuf,
+    },
     /// Tell whether a server would start with this configuration, and whether browsers trust its page.
     ///
     /// Changes nothing, and the server may be running.
@@ -223,6 +234,7 @@ pub fn main() -> ExitCode {
         }
         Command::Backup { config, out } => backup(&config, &out),
         Command::Restore { from, config, dir } => restore(&config, &from, dir.as_deref()),
+        Command::ResetClock { config } => reset_clock(&config),
         Command::Check { config } => check(&config),
         Command::Run { config } => run(&config),
         Command::Live { config } => live(&config),
@@ -283,6 +295,19 @@ fn check(config: &Path) -> Done {
         say(format!("{}: its page: {trouble}", config.name))?;
     }
     Ok(())
+}
+
+fn reset_clock(config: &Path) -> Done {
+    let config = config::load(config)?;
+    let saved_ms = reset_clock::reset(&config)?;
+    let was = match saved_ms.saturating_sub(unix_ms(std::time::SystemTime::now())) / 1000 {
+        0 => "was not ahead of".to_owned(),
+        seconds => format!("was {seconds} s ahead of"),
+    };
+    Ok(say(format!(
+        "{}: reset; its cluster time {was} this machine's clock. Reset all servers before you start any.",
+        config.name
+    ))?)
 }
 
 fn live(config: &Path) -> Done {

@@ -31,6 +31,7 @@ pub mod control;
 mod operator;
 mod certificate;
 mod reread;
+mod reset_clock;
 mod signals;
 pub mod backup;
 mod close;

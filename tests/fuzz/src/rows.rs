@@ -45,6 +45,7 @@ fn load(loaded: &mut Loaded, found: Found) {
         Found::Disk(server, log, upto) => loaded.disks.push((server, log, upto)),
         Found::Slot(holder) => loaded.slots.push(holder),
         Found::Standing(standing) => loaded.standing = standing,
+        Found::Time(time) => loaded.time = Some(time),
         Found::Events(entries) => assert!(entries.iter().all(|entry| entry.event.cost() > 0)),
         Found::Keys(_, keys) => assert!(keys.len() <= 8),
         Found::Place(_) | Found::Lost(..) | Found::Run(..) | Found::Unasked => {}

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use crate::store::register::{Register, RegisterKey};
 use crate::store::{
-    Batch, Committed, Entry, Loaded, LoadedLog, Query, Row, Rows, SlotHolder, Sum, View, answer,
-    plan,
+    Batch, Committed, Entry, Loaded, LoadedLog, Query, Row, Rows, SavedTime, SlotHolder, Sum, View,
+    answer, plan,
 };
 use crate::types::event::{CHAIN_START, Event, Identity};
 use crate::types::id::{Log, RoomId, ServerId, Slot};
@@ -38,6 +38,8 @@ pub struct Disk {
     pub slots: BTreeMap<Slot, SlotHolder>,
     /// How much it can be trusted.
     pub standing: Standing,
+    /// The cluster time at the last write.
+    pub time: Option<SavedTime>,
 }
 
 impl Disk {
@@ -122,6 +124,7 @@ impl Disk {
                 self.slots.insert(holder.slot.clone(), holder);
             }
             Row::Standing(standing) => self.standing = standing,
+            Row::Time(time) => self.time = Some(time),
         }
     }
 
@@ -149,6 +152,7 @@ impl Disk {
             disks: self.disks.iter().map(|((server, log), upto)| (*server, *log, *upto)).collect(),
             slots: self.slots.values().cloned().collect(),
             standing: self.standing,
+            time: self.time,
         }
     }
 

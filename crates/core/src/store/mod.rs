@@ -57,12 +57,23 @@ pub struct Batch {
     pub slots: Vec<SlotHolder>,
     /// How much this disk can be trusted from now on.
     pub standing: Option<Standing>,
+    /// The cluster time. It is saved with other writes and causes none by itself.
+    pub time: Option<SavedTime>,
     /// Floors that are on a majority of disks: what is below them need not be kept.
     pub floors: Floors,
     /// Go on erasing what is below them after this identity.
     pub sweep: Option<SweepAfter>,
     /// Go on erasing register writes that lost.
     pub tidy: Option<Tidy>,
+}
+
+/// Lower bounds of the cluster time for the next run, in unix milliseconds; 0 if unknown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
+pub struct SavedTime {
+    /// The time that a majority of the voters agreed on, advanced by the steady clock.
+    pub agreed_ms: u64,
+    /// The newest timestamp that this server issued or followed.
+    pub stamped_ms: u64,
 }
 
 /// A step of erasing register writes that lost.
@@ -250,6 +261,8 @@ pub enum Row {
     Slot(SlotHolder),
     /// How much this disk can be trusted.
     Standing(Standing),
+    /// The cluster time.
+    Time(SavedTime),
 }
 
 /// What a store can look up. Everything written by an earlier batch is seen.
@@ -345,6 +358,8 @@ pub struct Loaded {
     pub slots: Vec<SlotHolder>,
     /// How much this disk can be trusted.
     pub standing: Standing,
+    /// The cluster time at the last write. Older releases and backups have none.
+    pub time: Option<SavedTime>,
 }
 
 impl Loaded {

@@ -79,6 +79,7 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
         rows.push(Row::Slot(holder.clone()));
     }
     rows.extend(batch.standing.map(Row::Standing));
+    rows.extend(batch.time.map(Row::Time));
     Ok((rows, Committed { outcomes, sums: sums.into_iter().collect(), swept, tidied }))
 }
 

@@ -25,7 +25,9 @@ use crate::files;
 
 use super::aside::set_aside;
 use super::journal;
-use super::rows::{event_key, log_of_event_key, read_log, read_slot, read_standing, tag};
+use super::rows::{
+    event_key, log_of_event_key, read_log, read_slot, read_standing, read_time, tag,
+};
 use super::tables::Tables;
 use super::view::Frozen;
 use super::{FjallStore, events_of, meta_rows, read_run};
@@ -121,7 +123,8 @@ fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
     let slots = meta_rows(&tables, tag::SLOT, read_slot).map_while(Result::ok);
     let standing = tables.meta.get(tag::STANDING).ok().flatten();
     let standing = standing.and_then(|row| read_standing(&row).ok());
-    to.commit(&Batch { slots: slots.collect(), standing, ..Batch::default() })?;
+    let time = tables.meta.get(tag::TIME).ok().flatten().and_then(|row| read_time(&row).ok());
+    to.commit(&Batch { slots: slots.collect(), standing, time, ..Batch::default() })?;
     if let Ok(Some(run)) = tables.meta.get(tag::RUN)
         && read_run(&run).is_ok()
     {

@@ -54,7 +54,7 @@ use high::High;
 use newest::Newest;
 use rows::{
     FORMAT, read_disk, read_log, read_register, read_register_key, read_slot, read_standing,
-    read_sum, slot_key, slot_value, tag,
+    read_sum, read_time, slot_key, slot_value, tag,
 };
 use tables::{Tables, store_error};
 use view::Frozen;
@@ -380,6 +380,8 @@ impl Store for FjallStore {
             if let Some(row) = tables.meta.get(tag::STANDING).map_err(store_error)? {
                 loaded.standing = read_standing(&row)?;
             }
+            let time = tables.meta.get(tag::TIME).map_err(store_error)?;
+            loaded.time = time.as_deref().map(read_time).transpose()?;
             Ok(loaded)
         })
     }

@@ -5,12 +5,13 @@ use chatty_core::event::Identity;
 use chatty_core::id::{Log, Origin, RoomId, ServerId};
 use chatty_core::io::Standing;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, LoadedLog, SlotHolder, StoreError, Sum};
+use chatty_core::store::{Entry, LoadedLog, SavedTime, SlotHolder, StoreError, Sum};
 use chatty_core::time::Key;
 
 use super::rows::{
     event_seq, log_of_event_key, read_chunk, read_disk, read_identity, read_key, read_log,
-    read_place, read_register, read_register_key, read_slot, read_standing, read_sum, tag,
+    read_place, read_register, read_register_key, read_slot, read_standing, read_sum, read_time,
+    tag,
 };
 use super::view::read_keys;
 use super::{RunRow, read_run};
@@ -73,6 +74,8 @@ pub enum Found {
     Sum(RoomId, Sum),
     /// How much this disk can be trusted.
     Standing(Standing),
+    /// The cluster time at the last write.
+    Time(SavedTime),
     /// The newest run, and the one before it that wrote.
     Run(Origin, Option<(Origin, u64)>),
     /// Nothing that this version asks for.
@@ -117,6 +120,7 @@ fn read_meta(key: &[u8], value: &[u8]) -> Result<Found, StoreError> {
             Ok(Found::Sum(room, sum))
         }
         _ if key == tag::STANDING => read_standing(value).map(Found::Standing),
+        _ if key == tag::TIME => read_time(value).map(Found::Time),
         _ if key == tag::RUN => {
             let (run, prev): RunRow = read_run(value)?;
             Ok(Found::Run(run, prev))

@@ -10,7 +10,7 @@ use chatty_core::event::{Event, Identity};
 use chatty_core::id::{AccountId, Log, Mid, Origin, RoomId, SEQ_MAX, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Entry, LoadedLog, SlotHolder, StoreError, Sum};
+use chatty_core::store::{Entry, LoadedLog, SavedTime, SlotHolder, StoreError, Sum};
 use chatty_core::time::{Hlc, Key};
 
 /// The format of a database without changes of features.
@@ -40,6 +40,8 @@ pub(super) mod tag {
     pub(crate) const SUM: u8 = b'r';
     /// How much this disk can be trusted.
     pub(crate) const STANDING: &[u8] = b"h";
+    /// The cluster time at the last write. Older releases ignore it.
+    pub(crate) const TIME: &[u8] = b"t";
 }
 
 /// `log`: (origin, shard, seq of the first event).
@@ -275,6 +277,16 @@ pub(super) fn standing_value(standing: Standing) -> Vec<u8> {
 pub(super) fn read_standing(value: &[u8]) -> Result<Standing, StoreError> {
     postcard::from_bytes(value)
         .map_err(|_| StoreError::Corrupt("the standing of this disk does not parse".into()))
+}
+
+pub(super) fn time_value(time: SavedTime) -> Vec<u8> {
+    chatty_core::types::written(&(time.agreed_ms, time.stamped_ms))
+}
+
+pub(super) fn read_time(value: &[u8]) -> Result<SavedTime, StoreError> {
+    let (agreed_ms, stamped_ms) = postcard::from_bytes(value)
+        .map_err(|_| StoreError::Corrupt("the saved cluster time does not parse".into()))?;
+    Ok(SavedTime { agreed_ms, stamped_ms })
 }
 
 pub(super) fn sum_key(room: RoomId) -> [u8; 17] {

@@ -9,7 +9,7 @@ use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::session::Line;
 use chatty_core::store::register::{Register, RegisterKey};
-use chatty_core::store::{Rows, SlotHolder, Tidy};
+use chatty_core::store::{Rows, SavedTime, SlotHolder, Tidy};
 use chatty_core::time::{Hlc, Key};
 use chatty_core::vector::Vector;
 use proptest::prelude::*;
@@ -105,6 +105,7 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         standing: draft
             .slot
             .map(|(slot, _)| [Standing::Lossy, Standing::Sound][usize::from(slot % 2)]),
+        time: draft.slot.map(|(slot, _)| SavedTime { agreed_ms: slot.into(), stamped_ms: 1 << 40 }),
     };
     drafts.iter().map(batch).collect()
 }

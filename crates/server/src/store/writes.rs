@@ -13,7 +13,7 @@ use fjall::{Keyspace, OwnedWriteBatch, PersistMode, Readable};
 use super::rows::{
     Chunk, disk_key, disk_prefix, event_key, format_with, identity_key, key_bytes, log_key,
     log_value, place_key, register_key, register_value, slot_key, slot_value, standing_value,
-    sum_key, sum_value, tag,
+    sum_key, sum_value, tag, time_value,
 };
 use super::tables::{Tables, store_error};
 use super::view::Frozen;
@@ -93,6 +93,7 @@ impl<'a> Writes<'a> {
             Row::Standing(standing) => {
                 self.put(tag::STANDING.to_vec(), standing_value(*standing));
             }
+            Row::Time(time) => self.put(tag::TIME.to_vec(), time_value(*time)),
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use chatty_core::id::{AccountId, Origin, RoomId, ServerId, Slot};
 use chatty_core::io::Standing;
 use chatty_core::kit::Disk;
 use chatty_core::store::register::RegisterKey;
-use chatty_core::store::{Batch, Entry, SlotHolder, Store as _};
+use chatty_core::store::{Batch, Entry, SavedTime, SlotHolder, Store as _};
 use chatty_server::store::{FjallStore, Found, Table, read_row};
 use fjall::{Database, KeyspaceCreateOptions, Readable as _};
 use tempfile::TempDir;
@@ -17,7 +17,7 @@ use super::{Kind, LOG, account, count, event_of, events, named, text};
 use crate::input::Input;
 use crate::rows::next_row;
 
-named!(Found, found, FOUND = Events Place Keys Register Lost Head Disk Slot Sum Standing Run Unasked);
+named!(Found, found, FOUND = Events Place Keys Register Lost Head Disk Slot Sum Standing Time Run Unasked);
 named!(RegisterKey, register,
     REGISTERS = Room Topic Member Role Nick Mark Direct Log Keep Floor Feature);
 
@@ -82,6 +82,7 @@ fn write(db: &Path) {
         disks: vec![(ServerId::new(2), LOG, 1)],
         slots: vec![holder("s1", 1), holder("s2", 2)],
         standing: Some(Standing::Lossy),
+        time: Some(SavedTime { agreed_ms: 5, stamped_ms: 6 }),
         ..Batch::default()
     };
     store.commit(&batch).expect("a commit");
