@@ -56,6 +56,13 @@ mod library;
 #[path = "released_api/shown.rs"]
 mod shown;
 
+/// What the second release added. The modules above record the first, 2919afb.
+#[path = "released_api/bc1c0b14"]
+mod bc1c0b14 {
+    mod client;
+    mod core_types;
+}
+
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
 async fn bot(cluster: &str, account: PathBuf) -> Result<(), Box<dyn std::error::Error>> {
     let cluster = Cluster::open(cluster)?;

@@ -43,7 +43,7 @@ in_the_root! {
 }
 
 /// An async function's answer. It may be waited for in a task of its own.
-fn gives<T>(_: impl Future<Output = T> + Send) {}
+pub(crate) fn gives<T>(_: impl Future<Output = T> + Send) {}
 
 // Which cluster.
 
