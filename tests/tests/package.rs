@@ -1,8 +1,11 @@
 //! What `scripts/package` makes is good where there is no repository.
 
-use std::process::Command;
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
 
-use chatty_tests::{TestCluster, run_script};
+use chatty_tests::{TestCluster, repository, run_script};
 
 /// Unpacks a package into the folder of a cluster that is not made yet, and has one command of it do the rest.
 #[track_caller]
@@ -34,4 +37,93 @@ fn one_command_of_each_package_runs_three_servers_and_the_deb_has_a_unit_for_the
     let runs = "ExecStart=/usr/bin/chatty-server run --config /var/lib/chatty/%i/server.toml";
     let unit = unit.expect("dpkg-deb runs").stdout;
     assert!(String::from_utf8_lossy(&unit).contains(runs), "it is in {deb}");
+
+    // In this test because `scripts/package` can't run twice at once.
+    replaces_our_old_package_without_stopping_its_servers(deb.as_ref());
+    conflicts_with_debians_chatty(deb.as_ref());
+}
+
+/// A scratch root for dpkg. Packages are only unpacked there, so the real `postinst` never runs.
+struct Root(TestCluster);
+
+impl Root {
+    fn new() -> Self {
+        let root = Self(TestCluster::down(1));
+        fs::create_dir_all(root.path("var/lib/dpkg")).expect("the folder is writable");
+        root
+    }
+
+    fn path(&self, file: &str) -> PathBuf {
+        self.0.folder().join("root").join(file)
+    }
+
+    fn unpack(&self, deb: &Path) -> Output {
+        Command::new("dpkg")
+            .arg(format!("--root={}", self.path("").display()))
+            .arg(format!("--log={}", self.path("dpkg.log").display()))
+            .args(["--force-not-root", "--force-bad-path", "--force-script-chrootless", "--unpack"])
+            .arg(deb)
+            .env("LC_ALL", "C")
+            .output()
+            .expect("dpkg runs")
+    }
+
+    /// The names and versions of the packages that dpkg knows here.
+    fn packages(&self) -> String {
+        let admin = format!("--admindir={}", self.path("var/lib/dpkg").display());
+        let listed = Command::new("dpkg-query").args([&admin, "--show"]).output();
+        String::from_utf8_lossy(&listed.expect("dpkg-query runs").stdout).into_owned()
+    }
+
+    /// Installs a package called `chatty` with these files. Its `prerm` creates the file `removed`.
+    fn install_chatty(&self, version: &str, files: &str) {
+        let (source, deb) = (self.0.folder().join("source"), self.0.folder().join("chatty.deb"));
+        let control = format!(
+            "Package: chatty\nVersion: {version}\nArchitecture: all\nMaintainer: test\nDescription: test\n"
+        );
+        let prerm = "#!/bin/sh\ntouch \"$DPKG_ROOT/removed\"\n";
+        let scripts = [("DEBIAN/control", control.as_str()), ("DEBIAN/prerm", prerm)];
+        for (file, text) in files.lines().map(|file| (file, "old")).chain(scripts) {
+            let file = source.join(file);
+            fs::create_dir_all(file.parent().expect("a folder")).expect("it is writable");
+            fs::write(file, text).expect("it is writable");
+        }
+        for file in ["DEBIAN", "DEBIAN/prerm"] {
+            fs::set_permissions(source.join(file), fs::Permissions::from_mode(0o755))
+                .expect("ours");
+        }
+        let built = Command::new("dpkg-deb").arg("--build").args([&source, &deb]).output();
+        assert!(built.as_ref().is_ok_and(|built| built.status.success()), "{built:?}");
+        let unpacked = self.unpack(&deb);
+        assert!(unpacked.status.success(), "{unpacked:?}");
+        // It has no `postinst`, so configuring it only changes its status.
+        let status = self.path("var/lib/dpkg/status");
+        let text = fs::read_to_string(&status).expect("dpkg wrote it");
+        fs::write(status, text.replace("ok unpacked", "ok installed")).expect("it is writable");
+    }
+}
+
+fn replaces_our_old_package_without_stopping_its_servers(deb: &Path) {
+    let root = Root::new();
+    let files = fs::read_to_string(repository().join("tests/released/bc1c0b14/deb-files.txt"));
+    root.install_chatty("0.1.0", &files.expect("the release is recorded"));
+
+    let unpacked = root.unpack(deb);
+
+    assert!(unpacked.status.success(), "{unpacked:?}");
+    let packages = root.packages();
+    let only_ours = concat!("chatty-cluster\t", env!("CARGO_PKG_VERSION"), "+20");
+    assert!(packages.starts_with(only_ours) && packages.lines().count() == 1, "{packages}");
+    assert!(!root.path("removed").exists(), "the old prerm ran, which stops the servers");
+}
+
+fn conflicts_with_debians_chatty(deb: &Path) {
+    let root = Root::new();
+    root.install_chatty("0.7.0-1", "usr/bin/chatty");
+
+    let unpacked = root.unpack(deb);
+
+    let said = String::from_utf8_lossy(&unpacked.stderr);
+    assert!(!unpacked.status.success() && said.contains("conflicts with chatty"), "{said}");
+    assert_eq!(fs::read(root.path("usr/bin/chatty")).expect("it is still there"), b"old");
 }
