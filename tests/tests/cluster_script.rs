@@ -339,7 +339,8 @@ fn on_a_terminal_the_last_data_of_a_cluster_is_deleted_only_after_a_yes() {
     for (answer, code) in [("", "ended 1"), ("y", "ended 0")] {
         assert_eq!(disk(), before);
         let window = wipe(&cluster, &["s1", "s2"]);
-        window.shows("that no other server has. Go on? [y/N]");
+        window.shows("This wipes ALL servers that have data.");
+        window.shows("Go on? [y/N]");
         window.says(answer);
         window.shows(code);
     }
@@ -354,7 +355,8 @@ fn a_server_that_came_back_empty_is_none_that_has_the_messages() {
     cluster.ok(&["wipe", "s2"]);
 
     let window = wipe(&cluster, &["s1"]);
-    window.shows("that no other server has. Go on? [y/N]");
+    window.shows("that no other server has.");
+    window.shows("Go on? [y/N]");
     window.says("");
     window.shows("ended 1");
 
