@@ -41,6 +41,7 @@ pub mod outbox;
 pub mod view;
 pub mod driver;
 pub mod chat;
+pub mod session;
 pub mod face;
 pub mod ask;
 pub mod safe;

@@ -12,10 +12,10 @@ use chatty_core::time::Time;
 use chatty_core::types::link::parts;
 use chatty_core::types::token::STRANGE;
 use chatty_core::wire::{DecodeError, Wire as _};
-use chatty_view::{Sees, View, view};
+use chatty_view::{Action, ConnectionState, View, Viewport, Visibility, view};
 
 use crate::frames::{Frames, MESSAGE_BYTES_MAX, frame};
-use crate::json::{Act, Affairs, Call, Look, Screen, Visitor, read};
+use crate::json::{Visitor, read};
 use crate::outbox;
 
 /// The room in which somebody lands who is in none.
@@ -69,7 +69,7 @@ pub enum Do {
     KeepToken(Vec<u8>),
     /// Something on the screen has changed.
     Changed,
-    /// Somebody calls, in a conversation that is not seen: [`Call`] as JSON.
+    /// Somebody calls, in a conversation that is not seen: a [`chatty_view::Notification`] as JSON.
     Call(String),
     /// The session is over.
     Ended(Over),
@@ -104,7 +104,7 @@ pub struct Machine {
     busy_until: Time,
     /// When something came last.
     heard_at: Time,
-    sees: Sees,
+    sees: Visibility,
     todo: VecDeque<Do>,
 }
 
@@ -145,39 +145,45 @@ impl Machine {
             token_at: Time::default(),
             busy_until: Time::default(),
             heard_at: Time::default(),
-            sees: Sees::Somebody,
+            sees: Visibility::Visible,
             todo,
         }
     }
 
-    /// The person did something: an [`Act`] as JSON.
+    /// The person did something: an [`Action`] as JSON.
     ///
     /// # Errors
     /// It is none.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), String> {
-        let act: Act = read(json).map_err(|error| error.to_string())?;
+        let action: Action = read(json).map_err(|error| error.to_string())?;
         let now = self.at(now_ms);
         self.busy_until = now + ANSWERED;
-        self.view.handle(now, view::Input::Act(act.into()));
+        self.view.handle(now, view::Input::Action(action));
         Ok(())
     }
 
-    /// What is on the screen: a [`Screen`] for a [`Look`], both as JSON.
+    /// What is on the screen: a [`chatty_view::Snapshot`] for a [`Viewport`], both as JSON.
     ///
     /// # Errors
     /// It is no such thing.
     pub fn show(&self, json: &str) -> Result<String, String> {
-        let look: Look = read(json).map_err(|error| error.to_string())?;
-        let screen = Screen::from(self.view.show(&look.into()));
-        serde_json::to_string(&screen).map_err(|error| error.to_string())
+        let viewport: Viewport = read(json).map_err(|error| error.to_string())?;
+        let mut snapshot = self.view.snapshot(&viewport);
+        if let ConnectionState::Connecting { errors, .. } = &mut snapshot.connection {
+            for error in errors {
+                // A WebSocket needs no UDP.
+                *error = error.replace("; is UDP let through?", "");
+            }
+        }
+        serde_json::to_string(&snapshot).map_err(|error| error.to_string())
     }
 
-    /// The person's [`Affairs`] as JSON.
+    /// The person's [`chatty_view::AccountState`] as JSON.
     ///
     /// # Errors
     /// None that plain data could have.
     pub fn affairs(&self) -> Result<String, String> {
-        serde_json::to_string(&Affairs::of(&self.view)).map_err(|error| error.to_string())
+        serde_json::to_string(self.view.account()).map_err(|error| error.to_string())
     }
 
     /// What the word before the cursor may become.
@@ -186,14 +192,14 @@ impl Machine {
     }
 
     /// Whether anybody can see this page now.
-    pub fn sees(&mut self, now_ms: f64, sees: Sees) {
+    pub fn sees(&mut self, now_ms: f64, sees: Visibility) {
         let now = self.at(now_ms);
         self.sees = sees;
         self.busy_until = now + ANSWERED;
-        self.view.handle(now, view::Input::Sees(sees));
+        self.view.handle(now, view::Input::Visibility(sees));
         // The connection may have died while nobody looked. On a slow line that still brings something it has not, and
         // the answer to a question would wait behind all that is coming.
-        if sees == Sees::Somebody && now.since(self.heard_at) >= PROVEN {
+        if sees == Visibility::Visible && now.since(self.heard_at) >= PROVEN {
             self.woke(now_ms);
         }
     }
@@ -279,7 +285,7 @@ impl Machine {
     pub fn next_deadline(&self) -> Option<f64> {
         let at = self.view.next_deadline()?;
         let client = self.view.client();
-        let is_idle = self.sees == Sees::Nobody
+        let is_idle = self.sees == Visibility::Hidden
             && self.busy_until <= self.now
             && client.server().is_some()
             && client.outstanding() == (0, 0)
@@ -333,7 +339,7 @@ impl Machine {
             view::Output::Keep(drafts) => self.todo.push_back(Do::KeepDrafts(drafts)),
             view::Output::Notify(call) => {
                 // Plain text in a plain struct: this cannot fail.
-                let call = serde_json::to_string(&Call::from(call)).unwrap_or_default();
+                let call = serde_json::to_string(&call).unwrap_or_default();
                 self.todo.push_back(Do::Call(call));
             }
             view::Output::Net(Output::Dial(conn, page)) => {

@@ -3,7 +3,7 @@
 //! Times are milliseconds of `performance.now()`. After each call that brings something, take [`Machine::poll`] until
 //! it is empty, then set a timer for [`Machine::next_deadline`].
 
-use chatty_view::Sees;
+use chatty_view::Visibility;
 use js_sys::{Array, JsString, Uint8Array};
 use wasm_bindgen::prelude::*;
 
@@ -61,7 +61,7 @@ impl Machine {
         Ok(Self(machine::Machine::new(Config { pages, seed, token, drafts, left, visitor })))
     }
 
-    /// The person did something: an `Act` as JSON.
+    /// The person did something: an `Action` as JSON.
     ///
     /// # Errors
     /// It is none.
@@ -69,7 +69,7 @@ impl Machine {
         self.0.act(now_ms, json).map_err(|why| JsError::new(&why))
     }
 
-    /// A `Screen` for a `Look`, both as JSON.
+    /// A `Snapshot` for a `Viewport`, both as JSON.
     ///
     /// # Errors
     /// It is none.
@@ -77,7 +77,7 @@ impl Machine {
         self.0.show(json).map_err(|why| JsError::new(&why))
     }
 
-    /// The person's `Affairs` as JSON.
+    /// The person's `AccountState` as JSON.
     ///
     /// # Errors
     /// None that plain data could have.
@@ -92,12 +92,12 @@ impl Machine {
 
     /// Somebody can see this page from now on.
     pub fn seen(&mut self, now_ms: f64) {
-        self.0.sees(now_ms, Sees::Somebody);
+        self.0.sees(now_ms, Visibility::Visible);
     }
 
     /// Nobody can.
     pub fn hidden(&mut self, now_ms: f64) {
-        self.0.sees(now_ms, Sees::Nobody);
+        self.0.sees(now_ms, Visibility::Hidden);
     }
 
     /// This computer slept, or is in another network.

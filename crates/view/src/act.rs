@@ -17,38 +17,39 @@ use crate::asked::Asked;
 use crate::conversation::Conversation;
 use crate::grammar::{self, Said};
 use crate::help;
-use crate::screen::{Act, Conv, Kind};
+use crate::model::{Action, ConversationId, EntryKind};
 use crate::timeline::Entry;
 use crate::view::View;
 
 impl View {
-    pub(crate) fn act(&mut self, act: Act) {
+    pub(crate) fn act(&mut self, act: Action) {
         match act {
-            Act::Draft(text) => self.set_draft(text),
-            Act::Enter => self.enter(),
-            Act::Run(text) => {
+            Action::SetDraft(text) => self.set_draft(text),
+            Action::Submit => self.enter(),
+            Action::RunCommand(text) => {
                 if let Some(front) = self.front {
                     let draft = self.draft().to_owned();
                     self.carry_out(front, grammar::parse(&text), &draft);
                 }
             }
-            Act::Settle(affair) => self.settle(affair),
-            Act::Go(conv) => self.go_to(conv),
-            Act::Find(name) => match name.strip_prefix('@') {
+            Action::Account(affair) => self.settle(affair),
+            Action::Open(conv) => self.go_to(conv),
+            Action::OpenByName(name) => match name.strip_prefix('@') {
                 Some(nick) => self.find_person(nick, None),
                 None => self.go_room(name.trim_start_matches('#')),
             },
-            Act::NextWithNews => self.go_to_news(),
-            Act::Leave(conv) => self.leave(conv),
-            Act::Mute(conv, switch) => self.mute(conv, switch),
-            Act::Shown(id) => {
+            Action::NextUnread => self.go_to_news(),
+            Action::Leave(conv) => self.leave(conv),
+            Action::Mute(conv) => self.mute(conv, Switch::On),
+            Action::Unmute(conv) => self.mute(conv, Switch::Off),
+            Action::MarkRead(id) => {
                 self.shown(id);
                 self.read_below(id);
             }
-            Act::Older => self.read_above(),
-            Act::FirstNew => self.read_to_new(),
-            Act::Again(id) => self.say_again(id),
-            Act::Drop(id) => {
+            Action::LoadOlder => self.read_above(),
+            Action::LoadFirstUnread => self.read_to_new(),
+            Action::Retry(id) => self.say_again(id),
+            Action::Dismiss(id) => {
                 let front = self.front.and_then(|front| self.conversations.get_mut(&front));
                 if let Some(conversation) = front
                     && conversation.lines.get(id).is_some_and(|entry| entry.key.is_none())
@@ -56,7 +57,7 @@ impl View {
                     conversation.lines.remove(id);
                 }
             }
-            Act::Quit => {
+            Action::Quit => {
                 self.mark();
                 self.client.handle(self.now, Input::Command(Command::Detach));
             }
@@ -74,7 +75,7 @@ impl View {
         let Some(front) = self.front else {
             // Before the first answer of a server there is nowhere to say it, so it waits.
             if said == Said::Quit {
-                self.act(Act::Quit);
+                self.act(Action::Quit);
             }
             return;
         };
@@ -85,7 +86,7 @@ impl View {
             && let Some(why) = self.silence(front)
         {
             let text = format!("{why}. What you wrote is kept here, and was not sent.");
-            return self.tell(front, Kind::Trouble, text);
+            return self.tell(front, EntryKind::Error, text);
         }
         if !matches!(said, Said::Wrong(_)) {
             self.set_draft(String::new());
@@ -93,15 +94,15 @@ impl View {
         self.carry_out(front, said, &draft);
     }
 
-    fn carry_out(&mut self, front: Conv, said: Said, draft: &str) {
+    fn carry_out(&mut self, front: ConversationId, said: Said, draft: &str) {
         if !matches!(said, Said::Errand(Errand::Password(_))) {
             // Anything else that is typed gives up a change of password that was begun.
             self.affairs.begun = Default::default();
         }
         let name = self.conversations.get(&front).map(|c| c.name.clone()).unwrap_or_default();
         let room = match front {
-            Conv::Room(_) => Some(name),
-            Conv::Person(_) => None,
+            ConversationId::Room(_) => Some(name),
+            ConversationId::Person(_) => None,
         };
         // For commands that concern a room.
         let here = |asked: Option<String>| asked.or_else(|| room.clone());
@@ -154,7 +155,7 @@ impl View {
                     None => help::text(&help::here(self.rank_in_front())),
                     Some(about) => help::about(about),
                 };
-                self.tell(front, Kind::Answer, format!("```\n{text}\n```"));
+                self.tell(front, EntryKind::Info, format!("```\n{text}\n```"));
             }
             Said::Order(order) => self.order(front, order),
             Said::Errand(errand) => self.run_errand(front, errand),
@@ -170,15 +171,15 @@ impl View {
             Said::Login(name, Some(password)) => {
                 let login = Login { name, password, device: self.device.clone() };
                 if let Err(failure) = self.log_in(login) {
-                    self.tell(front, Kind::Trouble, failure.to_string());
+                    self.tell(front, EntryKind::Error, failure.to_string());
                 }
             }
             Said::Register(_, None) | Said::Login(_, None) => {
                 let text = "first the name, then the password; it is not shown while you type it";
-                self.tell(front, Kind::Trouble, text.into());
+                self.tell(front, EntryKind::Error, text.into());
             }
-            Said::Quit => self.act(Act::Quit),
-            Said::Wrong(why) => self.tell(front, Kind::Trouble, why),
+            Said::Quit => self.act(Action::Quit),
+            Said::Wrong(why) => self.tell(front, EntryKind::Error, why),
             Said::Mute(name, switch) => {
                 self.mute(name.map_or(front, |name| self.named(&name)), switch);
             }
@@ -204,14 +205,14 @@ impl View {
             | Said::Pins
             | Said::Pin(..)
             | Said::Rename(_) => match (front, room) {
-                (Conv::Room(id), Some(room)) => self.carry_out_in(front, id, room, said),
+                (ConversationId::Room(id), Some(room)) => self.carry_out_in(front, id, room, said),
                 _ => self.no_room(front),
             },
         }
     }
 
     /// What is said about the room in front.
-    fn carry_out_in(&mut self, front: Conv, id: RoomId, room: String, said: Said) {
+    fn carry_out_in(&mut self, front: ConversationId, id: RoomId, room: String, said: Said) {
         match said {
             Said::Topic(text) => {
                 let text = habits::topic_of(&room, text);
@@ -229,7 +230,7 @@ impl View {
             Said::Pin(text, switch) => {
                 let Some((author, line)) = self.find_line(front, text.as_deref(), switch) else {
                     let text = "no line that is here has these words in it; scroll up to it first";
-                    return self.tell(front, Kind::Trouble, text.into());
+                    return self.tell(front, EntryKind::Error, text.into());
                 };
                 let (place, text) = match switch {
                     Switch::On => (Place::Up, "pinned; /pins shows all"),
@@ -242,16 +243,16 @@ impl View {
         }
     }
 
-    pub(crate) fn no_room(&mut self, front: Conv) {
+    pub(crate) fn no_room(&mut self, front: ConversationId) {
         let text = "that is something for a room; go to one first (Ctrl-K, or /join ROOM)";
-        self.tell(front, Kind::Trouble, text.into());
+        self.tell(front, EntryKind::Error, text.into());
     }
 
     /// The last line that somebody said, with these words in it if there are any. Those of ignored people do not count,
     /// but can be taken down by their words: `/pins` shows them.
     fn find_line(
         &self,
-        conv: Conv,
+        conv: ConversationId,
         words: Option<&str>,
         switch: Switch,
     ) -> Option<(AccountId, Mid)> {
@@ -267,12 +268,13 @@ impl View {
     }
 
     /// The conversation of that name. With `@` it is the one with that person, if it is in the list.
-    fn named(&self, name: &str) -> Conv {
+    fn named(&self, name: &str) -> ConversationId {
         let Some(nick) = name.strip_prefix('@') else { return self.room_called(name) };
-        let is_his = |(conv, c): &(&Conv, &Conversation)| {
-            matches!(conv, Conv::Person(_)) && c.name.to_lowercase() == nick.to_lowercase()
+        let is_his = |(conv, c): &(&ConversationId, &Conversation)| {
+            matches!(conv, ConversationId::Person(_))
+                && c.name.to_lowercase() == nick.to_lowercase()
         };
         let found = self.conversations.iter().find(is_his);
-        found.map_or(Conv::Person(AccountId::new(0)), |(conv, _)| *conv)
+        found.map_or(ConversationId::Person(AccountId::new(0)), |(conv, _)| *conv)
     }
 }

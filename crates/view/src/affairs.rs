@@ -5,9 +5,8 @@ pub mod errands;
 pub(crate) mod places;
 
 use chatty_core::chat::features::appoint::Appoint;
-use chatty_core::chat::features::census::{PeopleOfCluster, PeopleOfClusterAre, Place, Resident};
-use chatty_core::chat::features::devices::{Device, Devices, DevicesAre, TakeBack};
-use chatty_core::chat::features::doors::Rules;
+use chatty_core::chat::features::census::{PeopleOfCluster, PeopleOfClusterAre};
+use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
 use chatty_core::chat::features::free::FreeName;
 use chatty_core::chat::features::invite::{InvitationIs, Invite};
 use chatty_core::chat::features::login::Login;
@@ -16,81 +15,16 @@ use chatty_core::chat::features::register::Register;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, DeviceId, RoomId};
+use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Fact;
-use chatty_core::types::secret::Secret;
 
 use crate::asked::Asked;
+use crate::model::{
+    AccountAction, AccountState, ConversationId, RequestStatus, RoomSummary, UserSummary,
+};
 use crate::owner::GOOD_MS;
-use crate::screen::Conv;
+pub use crate::released::Affair;
 use crate::view::View;
-use errands::Begun;
-
-/// Something to settle, or to look at.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Affair {
-    /// Keep the account under that name, with that password.
-    Register(String, Secret),
-    /// Be the account of that name.
-    LogIn(String, Secret),
-    /// Another password; first the present one.
-    ChangePassword(Secret, Secret),
-    /// That device needs the password from now on.
-    TakeBack(DeviceId),
-    /// Make a link for this many people, into that room or into the cluster alone.
-    Invite(Option<RoomId>, u32),
-    /// Shut somebody out of the cluster, and why.
-    Suspend(AccountId, String),
-    /// Let him come again.
-    Restore(AccountId),
-    /// Let others have the name of a guest who does not come back.
-    Free(AccountId),
-    /// Let somebody invite people to the cluster, or stop it; or give the cluster to him.
-    Office(AccountId, Rank),
-    /// Make somebody op of a room that has none.
-    Op(RoomId, AccountId),
-    /// Look at my account.
-    Account,
-    /// Look who is in the cluster.
-    People,
-    /// Look at its rooms.
-    Rooms,
-}
-
-/// What is known of all that.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub struct Affairs {
-    /// What became of the last thing that was asked for.
-    pub outcome: Outcome,
-    /// Where my account is logged in; empty while it has no password.
-    pub devices: Vec<Device>,
-    /// Whether the cluster is mine.
-    pub is_owner: bool,
-    /// The last link that I made, once for programs and once for each page.
-    pub links: Vec<Secret>,
-    /// The people of the cluster, by account.
-    pub people: Vec<Resident>,
-    /// Its rooms, by id.
-    pub rooms: Vec<Place>,
-    /// The change of password that is being typed.
-    pub(crate) begun: Begun,
-}
-
-/// What became of something.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub enum Outcome {
-    /// Nothing was asked for yet.
-    #[default]
-    Nothing,
-    /// It was asked for.
-    Asked,
-    /// A server looks at the name and the password.
-    LogsIn,
-    /// It is done.
-    Done,
-    /// It is not, and why.
-    Failed(String),
-}
 
 /// What is asked for again once something is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,67 +36,66 @@ pub(crate) enum Then {
 }
 
 /// Asks that belong to no conversation.
-const NOWHERE: Conv = Conv::Room(RoomId::cluster());
+const NOWHERE: ConversationId = ConversationId::Room(RoomId::cluster());
 
 impl View {
-    /// What is known of a person's affairs.
-    pub const fn affairs(&self) -> &Affairs {
+    /// The results of the user's [`AccountAction`]s.
+    pub const fn account(&self) -> &AccountState {
         &self.affairs
     }
 
-    /// Who may come into the room in front, see it listed, and write there; `None` if no server has told.
-    pub fn rules(&self) -> Option<Rules> {
-        self.conversations.get(&self.front?)?.rules
-    }
-
-    pub(crate) fn settle(&mut self, affair: Affair) {
+    pub(crate) fn settle(&mut self, affair: AccountAction) {
         // Whatever failed before was told where it was asked for.
-        self.affairs.outcome = Outcome::Nothing;
+        self.affairs.status = RequestStatus::Idle;
         match affair {
-            Affair::Register(name, password) => {
+            AccountAction::Register(name, password) => {
                 let register = Register { name, password, device: self.device.clone() };
                 self.settle_by(&register, Then::Account);
             }
-            Affair::LogIn(name, password) => {
+            AccountAction::LogIn(name, password) => {
                 let login = Login { name, password, device: self.device.clone() };
-                self.affairs.outcome = match self.log_in(login) {
-                    Ok(()) => Outcome::LogsIn,
-                    Err(failure) => Outcome::Failed(failure.to_string()),
+                self.affairs.status = match self.log_in(login) {
+                    Ok(()) => RequestStatus::LoggingIn,
+                    Err(failure) => RequestStatus::Failed(failure.to_string()),
                 };
             }
-            Affair::ChangePassword(old, new) => {
+            AccountAction::ChangePassword(old, new) => {
                 self.settle_by(&ChangePassword { old, new }, Then::Account);
             }
-            Affair::TakeBack(device) => self.settle_by(&TakeBack { device }, Then::Account),
-            Affair::Invite(room, people) => {
+            AccountAction::RevokeDevice(device) => {
+                self.settle_by(&TakeBack { device }, Then::Account)
+            }
+            AccountAction::Invite(room, people) => {
                 self.affairs.links.clear();
                 let until_ms = self.clock_ms().saturating_add(GOOD_MS);
                 self.settle_by(&Invite { room, until_ms, people }, Then::Nothing);
             }
-            Affair::Suspend(account, reason) => {
+            AccountAction::Suspend(account, reason) => {
                 let suspend = Suspend { account, term: Term::ForGood, reason };
                 self.settle_by(&suspend, Then::People);
             }
-            Affair::Restore(account) => {
+            AccountAction::Unsuspend(account) => {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
                 self.settle_by(&suspend, Then::People);
             }
-            Affair::Free(account) => self.settle_by(&FreeName { account }, Then::People),
-            Affair::Office(account, rank) => {
-                let appoint = Appoint { room: RoomId::cluster(), account, rank };
+            AccountAction::ReleaseName(account) => {
+                self.settle_by(&FreeName { account }, Then::People)
+            }
+            AccountAction::SetClusterRole(account, role) => {
+                let appoint = Appoint { room: RoomId::cluster(), account, rank: role.into() };
                 self.settle_by(&appoint, Then::People);
             }
-            Affair::Op(room, account) => {
+            AccountAction::AppointModerator(room, account) => {
                 self.settle_by(&Appoint { room, account, rank: Rank::Op }, Then::Rooms);
             }
-            Affair::Account => self.look_at(Then::Account),
-            Affair::People => self.look_at(Then::People),
-            Affair::Rooms => self.look_at(Then::Rooms),
+            AccountAction::LoadAccount => self.look_at(Then::Account),
+            AccountAction::LoadUsers => self.look_at(Then::People),
+            AccountAction::LoadRooms => self.look_at(Then::Rooms),
         }
     }
 
     fn settle_by(&mut self, feature: &impl Feature, then: Then) {
-        self.affairs.outcome = Outcome::Asked;
+        self.affairs.status = RequestStatus::Pending;
         self.ask_feature(NOWHERE, Asked::Settle(then), feature);
     }
 
@@ -187,7 +120,7 @@ impl View {
     }
 
     pub(crate) fn settled(&mut self, then: Then) {
-        self.affairs.outcome = Outcome::Done;
+        self.affairs.status = RequestStatus::Done;
         self.renewals += u64::from(then == Then::Account);
         self.look_at(then);
     }
@@ -196,16 +129,18 @@ impl View {
     pub(crate) fn on_affairs(&mut self, fact: &Fact) {
         let affairs = &mut self.affairs;
         if let Some(DevicesAre { devices }) = DevicesAre::read(fact) {
-            affairs.devices = devices;
+            affairs.devices = devices.into_iter().map(Into::into).collect();
         } else if let Some(InvitationIs { links, .. }) = InvitationIs::read(fact) {
             affairs.links = links;
         } else if let Some(PeopleOfClusterAre { people, rooms }) = PeopleOfClusterAre::read(fact) {
-            let account = |people: Option<&Resident>| people.map(|resident| resident.account);
-            if !people.is_empty() && account(people.first()) <= account(affairs.people.last()) {
-                affairs.people.clear();
+            let people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
+            let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();
+            let account = |people: Option<&UserSummary>| people.map(|resident| resident.account);
+            if !people.is_empty() && account(people.first()) <= account(affairs.users.last()) {
+                affairs.users.clear();
             }
-            affairs.people.extend(people);
-            let id = |rooms: Option<&Place>| rooms.map(|place| place.room);
+            affairs.users.extend(people);
+            let id = |rooms: Option<&RoomSummary>| rooms.map(|room| room.id);
             if !rooms.is_empty() && id(rooms.first()) <= id(affairs.rooms.last()) {
                 affairs.rooms.clear();
             }

@@ -6,13 +6,13 @@ use chatty_core::session::{Participant, TopicIs, Why};
 use chatty_core::time::Key;
 
 use crate::act::settings::Ignored;
+use crate::affairs::Then;
 use crate::affairs::errands::Errand;
 use crate::affairs::places::Care;
-use crate::affairs::{Outcome, Then};
 use crate::conversation::{Standing, joined};
 use crate::lists;
+use crate::model::{ConversationId, EntryKind, RequestStatus};
 use crate::rooms::UNLISTED;
-use crate::screen::{Conv, Kind};
 use crate::view::{Ahead, Following, View};
 
 /// Why something was asked.
@@ -88,17 +88,17 @@ impl View {
         // None: its person went elsewhere meanwhile, and is left there.
         let ahead = self.take_ahead(ticket);
         match (asked, answer) {
-            (Asked::Done(text), _) => self.tell(conv, Kind::Answer, text),
+            (Asked::Done(text), _) => self.tell(conv, EntryKind::Info, text),
             (Asked::Renewed(text), _) => {
                 self.renewals += 1;
-                self.tell(conv, Kind::Answer, text);
+                self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Follow, _) => self.followed(Following::Yes),
             (Asked::Nick, Answer::Named(named)) => {
-                self.tell(conv, Kind::Answer, lists::named(&named.nick, named.taken.as_deref()));
+                self.tell(conv, EntryKind::Info, lists::named(&named.nick, named.taken.as_deref()));
             }
             (Asked::Open, Answer::Opened(opened)) => {
-                self.becomes(conv, Conv::Room(opened.room.id));
+                self.becomes(conv, ConversationId::Room(opened.room.id));
                 self.on_opened(&opened);
             }
             (Asked::Made(name), _) => match ahead {
@@ -106,7 +106,7 @@ impl View {
                     self.join(&name);
                     self.arrive(self.room_called(&name), ahead);
                 }
-                None => self.tell_front(Kind::Answer, format!("made: /join {name} goes there")),
+                None => self.tell_front(EntryKind::Info, format!("made: /join {name} goes there")),
             },
             (Asked::Renamed(name), _) => self.called(conv, &name),
             (Asked::Page(before), Answer::Page(page)) => self.on_page(conv, before, &page),
@@ -125,14 +125,14 @@ impl View {
             (Asked::Accept, Answer::Opened(opened)) => {
                 self.on_opened(&opened);
                 if self.draft().is_empty() {
-                    self.go(Conv::Room(opened.room.id));
+                    self.go(ConversationId::Room(opened.room.id));
                 } else {
                     // Somebody who is writing goes on writing there.
                     let text = format!("you are in {}: it is in your list", opened.room.name);
-                    self.tell_front(Kind::Answer, text);
+                    self.tell_front(EntryKind::Info, text);
                 }
             }
-            (Asked::Accept, _) => self.tell(conv, Kind::Answer, "you are in".into()),
+            (Asked::Accept, _) => self.tell(conv, EntryKind::Info, "you are in".into()),
             (Asked::Suspend(reason), Answer::Who(found)) => {
                 if let Some(person) = found.people.into_iter().next() {
                     self.suspend(conv, &person, reason);
@@ -143,36 +143,36 @@ impl View {
             (Asked::Leave, _) => self.was_left(conv),
             (Asked::Who, Answer::Who(list)) => {
                 let text = format!("in {}:\n{}", list.room, lists::people(list.people));
-                self.tell(conv, Kind::Answer, text);
+                self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Rooms, Answer::Rooms(list)) => {
                 let text =
                     format!("the rooms, /join NAME to go there:\n{}", lists::rooms(&list.rooms));
-                self.tell(conv, Kind::Answer, text);
+                self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {
-                self.tell(conv, Kind::Answer, format!("{} has no topic", topic.room));
+                self.tell(conv, EntryKind::Info, format!("{} has no topic", topic.room));
             }
             (Asked::Topic, Answer::Topic(TopicIs { room: name, topic, .. })) => match conv {
-                Conv::Room(room) => {
+                ConversationId::Room(room) => {
                     let line = Asked::TopicLine { room: name, topic };
                     self.ask_feature(conv, line, &TopicLine { room });
                 }
-                Conv::Person(_) => {}
+                ConversationId::Person(_) => {}
             },
             (Asked::Set, Answer::Page(page)) => self.on_who_set(conv, &page),
             (Asked::TopicLine { room, topic }, Answer::Page(page)) => {
                 let set = TopicLine::read(&page.lines, &topic);
                 let text = lists::topic(&room, &topic, set, self.clock_ms());
-                self.tell(conv, Kind::Answer, text);
+                self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Status, Answer::Status(status)) => {
-                self.tell(conv, Kind::Answer, lists::servers(&status))
+                self.tell(conv, EntryKind::Info, lists::servers(&status))
             }
             (Asked::Group, Answer::Opened(opened)) => {
                 self.on_opened(&opened);
                 if let Some(ahead) = ahead {
-                    self.arrive(Conv::Room(opened.room.id), ahead);
+                    self.arrive(ConversationId::Room(opened.room.id), ahead);
                 }
             }
             (Asked::Links, _) => self.tell_links(conv),
@@ -180,7 +180,7 @@ impl View {
             (Asked::Settle(then), _) => self.settled(then),
             (Asked::Owner, _) => self.affairs.is_owner = true,
             (Asked::Pins, Answer::Page(page)) => {
-                self.tell(conv, Kind::Answer, lists::pinned(&page.lines));
+                self.tell(conv, EntryKind::Info, lists::pinned(&page.lines));
             }
             // Done, or the answer to something else: a server's mistake that harms nothing.
             _ => {}
@@ -231,8 +231,8 @@ impl View {
             }
             Asked::Settle(_) => {
                 // While somebody logs in as another account, older answers do not count.
-                if self.affairs.outcome != Outcome::LogsIn {
-                    self.affairs.outcome = Outcome::Failed(failure.to_string());
+                if self.affairs.status != RequestStatus::LoggingIn {
+                    self.affairs.status = RequestStatus::Failed(failure.to_string());
                 }
                 return;
             }
@@ -244,22 +244,22 @@ impl View {
             Asked::Set if *failure == Failure::TimedOut => return self.ask_who_set(conv),
             Asked::Set => return,
             Asked::TopicLine { room, topic } => {
-                return self.tell(conv, Kind::Answer, lists::topic(&room, &topic, None, 0));
+                return self.tell(conv, EntryKind::Info, lists::topic(&room, &topic, None, 0));
             }
             // Only the cluster's owner deletes a room that is not in his list.
             Asked::Places { care: Care::Delete(_), .. }
                 if is_too_old || why == Some(Why::Forbidden) =>
             {
-                return self.tell(conv, Kind::Trouble, UNLISTED.into());
+                return self.tell(conv, EntryKind::Error, UNLISTED.into());
             }
             Asked::Leave if why == Some(Why::NotIn) => return self.was_left(conv),
             // It may be another one than that in front.
-            Asked::Leave => return self.tell_front(Kind::Trouble, failure.to_string()),
+            Asked::Leave => return self.tell_front(EntryKind::Error, failure.to_string()),
             // Older servers know nothing of people, of being away, or of marks in rooms. Or the room is closed already.
             Asked::Nothing if is_too_old || why == Some(Why::NotIn) => return,
             _ => {}
         }
-        let kind = Kind::Trouble;
+        let kind = EntryKind::Error;
         match self.conversations.contains_key(&conv) {
             true => self.tell(conv, kind, failure.to_string()),
             false => self.tell_front(kind, failure.to_string()),
@@ -271,7 +271,7 @@ impl View {
 
     /// Says to a person what was to be said to him, and puts him in front.
     fn meet(&mut self, person: &Participant, text: Option<String>, ahead: Option<Ahead>) {
-        let conv = Conv::Person(person.account);
+        let conv = ConversationId::Person(person.account);
         self.conversation(conv, &person.nick).name.clone_from(&person.nick);
         if let Some(text) = text
             && !self.say(conv, &text)

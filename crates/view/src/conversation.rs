@@ -10,7 +10,7 @@ use chatty_core::id::{AccountId, Log, RoomId};
 use chatty_core::session::{Mode, by_id};
 use chatty_core::time::{Key, Time};
 
-use crate::screen::{Conv, Crowd};
+use crate::model::{ConversationId, MemberList};
 use crate::timeline::Timeline;
 use crate::topic::RoomTopic;
 use crate::view::Divider;
@@ -24,7 +24,7 @@ pub(crate) struct Conversation {
     pub(crate) topic: RoomTopic,
     pub(crate) pins: u16,
     pub(crate) lines: Timeline,
-    pub(crate) crowd: Crowd,
+    pub(crate) crowd: MemberList,
     /// Who may come in and write; `None` until a server tells.
     pub(crate) rules: Option<Rules>,
     /// Who may come in, as it stands in the list.
@@ -106,7 +106,7 @@ impl Conversation {
             topic: RoomTopic::default(),
             pins: 0,
             lines: Timeline::default(),
-            crowd: Crowd::default(),
+            crowd: MemberList::default(),
             rules: None,
             door: Door::Open,
             rank: None,
@@ -164,9 +164,9 @@ pub(crate) fn joined(half: String, more: String) -> String {
 }
 
 /// The room under which a conversation is kept.
-pub(crate) fn room_of(conv: Conv, me: AccountId) -> RoomId {
+pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
     match conv {
-        Conv::Room(room) => room,
-        Conv::Person(other) => RoomId::direct(me, other),
+        ConversationId::Room(room) => room,
+        ConversationId::Person(other) => RoomId::direct(me, other),
     }
 }

@@ -5,7 +5,7 @@
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
-use crate::screen::Conv;
+use crate::model::ConversationId;
 
 /// The first byte of what is kept. Any other byte means another version, and nothing is read.
 const VERSION: u8 = 1;
@@ -14,9 +14,9 @@ const VERSION: u8 = 1;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Kept {
     /// What was in front, with its name.
-    pub(crate) front: Option<(Conv, String)>,
+    pub(crate) front: Option<(ConversationId, String)>,
     /// Each with its conversation and its name.
-    pub(crate) drafts: Vec<(Conv, String, String)>,
+    pub(crate) drafts: Vec<(ConversationId, String, String)>,
     /// See [`Names`].
     pub(crate) names: Names,
     /// People who were taken off the list. Earlier programs leave nothing here, either.
@@ -47,16 +47,16 @@ struct Written {
     drafts: Vec<(Where, String, String)>,
 }
 
-impl From<Conv> for Where {
-    fn from(conv: Conv) -> Self {
+impl From<ConversationId> for Where {
+    fn from(conv: ConversationId) -> Self {
         match conv {
-            Conv::Room(room) => Self::Room(room),
-            Conv::Person(account) => Self::Person(account),
+            ConversationId::Room(room) => Self::Room(room),
+            ConversationId::Person(account) => Self::Person(account),
         }
     }
 }
 
-impl From<Where> for Conv {
+impl From<Where> for ConversationId {
     fn from(of: Where) -> Self {
         match of {
             Where::Room(room) => Self::Room(room),
@@ -98,7 +98,8 @@ mod tests {
 
     #[test]
     fn what_is_half_said_comes_back_with_its_conversation() {
-        let (room, person) = (Conv::Room(RoomId::new(1)), Conv::Person(AccountId::new(2)));
+        let (room, person) =
+            (ConversationId::Room(RoomId::new(1)), ConversationId::Person(AccountId::new(2)));
         let kept = Kept {
             front: Some((room, "deck".into())),
             drafts: vec![(person, "cook".into(), "is there".into())],
@@ -114,7 +115,7 @@ mod tests {
         let written = Written { front, drafts: vec![] };
         let old = postcard::to_extend(&written, vec![VERSION]).unwrap();
         let kept = Kept::read(&old);
-        assert_eq!(kept.front, Some((Conv::Room(RoomId::new(1)), "deck".into())));
+        assert_eq!(kept.front, Some((ConversationId::Room(RoomId::new(1)), "deck".into())));
         assert!(kept.write().starts_with(&old));
     }
 

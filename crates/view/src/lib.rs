@@ -1,12 +1,12 @@
 //! What a person sees of chatty, decided once for every face: terminal, page, and the simulator's people.
 //!
-//! A [`View`] owns the client machine. A face tells it what a person does ([`Act`]), carries out its
-//! [`Output`]s, asks it for what is on the screen ([`View::show`]), and keeps nothing but its scroll and its
+//! A [`View`] owns the client machine. A face tells it what a person does ([`Action`]), carries out its
+//! [`Output`]s, asks it for what is on the screen ([`View::snapshot`]), and keeps nothing but its scroll and its
 //! cursor. Like the core it is pure: no clock, no terminal, no browser; the same inputs show the same.
 //!
 //! In reading order:
 
-pub mod screen;
+pub mod model;
 pub mod nearest;
 pub mod grammar;
 pub mod help;
@@ -28,12 +28,16 @@ pub mod affairs;
 mod owner;
 mod rooms;
 mod show;
+pub mod released;
 
 pub use chatty_core::types::text::{self, Span};
 
-pub use affairs::{Affair, Affairs, Outcome};
-pub use screen::{
-    Act, Conv, Crowd, Entry, Front, Kind, Line, LineId, Look, Older, Screen, ServerSeen, Standing,
-    State, Who,
+pub use model::*;
+pub use view::{Config, Input, Output, View};
+
+// The paths of the released types.
+pub use released as screen;
+pub use released::{
+    Act, Affair, Call, Conv, Crowd, Entry, Front, Kind, Line, LineId, Look, Older, Screen, Sees,
+    ServerSeen, Standing, State, Who,
 };
-pub use view::{Call, Config, Input, Output, Sees, View};

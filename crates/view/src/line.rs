@@ -5,11 +5,11 @@ use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::types::manner::Manner;
 
-use crate::screen::{Kind, LineId, State};
+use crate::model::{DeliveryState, EntryId, EntryKind};
 use crate::timeline::Entry;
 
 /// The entry of a line that people see in its conversation; `None` for all others.
-pub(crate) fn entry(id: LineId, line: &Line, me: Option<AccountId>) -> Option<Entry> {
+pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<Entry> {
     let event = &line.event;
     let besides = event.besides();
     let names_me = me.is_some_and(|me| besides.mentions.contains(&me));
@@ -23,7 +23,7 @@ pub(crate) fn entry(id: LineId, line: &Line, me: Option<AccountId>) -> Option<En
         body => {
             let (nick, text) = happened(body)?;
             let text = format!("{nick} {text}");
-            (Kind::Happened, nick, text)
+            (EntryKind::Event, nick, text)
         }
     };
     Some(Entry {
@@ -34,26 +34,26 @@ pub(crate) fn entry(id: LineId, line: &Line, me: Option<AccountId>) -> Option<En
         key: Some(line.key()),
         time_ms: event.wall_ms,
         text,
-        state: State::Safe,
+        state: DeliveryState::Replicated,
         names_me,
     })
 }
 
 /// The kind of a line that somebody wrote.
-const fn kind(manner: Manner) -> Kind {
+const fn kind(manner: Manner) -> EntryKind {
     match manner {
-        Manner::Said => Kind::Said,
-        Manner::Done => Kind::Done,
-        Manner::Notice => Kind::Notice,
+        Manner::Said => EntryKind::Message,
+        Manner::Done => EntryKind::Emote,
+        Manner::Notice => EntryKind::Notice,
     }
 }
 
 /// What somebody typed to get such a line.
-pub(crate) fn written(kind: Kind, text: &str) -> String {
+pub(crate) fn written(kind: EntryKind, text: &str) -> String {
     let manner = match kind {
-        Kind::Done => Manner::Done,
-        Kind::Notice => Manner::Notice,
-        Kind::Said | Kind::Happened | Kind::Answer | Kind::Trouble => Manner::Said,
+        EntryKind::Emote => Manner::Done,
+        EntryKind::Notice => Manner::Notice,
+        EntryKind::Message | EntryKind::Event | EntryKind::Info | EntryKind::Error => Manner::Said,
     };
     format!("{}{text}", manner.mark())
 }
@@ -64,7 +64,7 @@ fn shown(manner: Manner, bare: &str) -> String {
 }
 
 /// The same for something that I am just saying.
-pub(crate) fn saying(id: LineId, me: (AccountId, String), text: &str, time_ms: u64) -> Entry {
+pub(crate) fn saying(id: EntryId, me: (AccountId, String), text: &str, time_ms: u64) -> Entry {
     let (manner, bare) = Manner::of(text);
     Entry {
         id,
@@ -74,13 +74,13 @@ pub(crate) fn saying(id: LineId, me: (AccountId, String), text: &str, time_ms: u
         key: None,
         time_ms,
         text: shown(manner, bare),
-        state: State::Sending,
+        state: DeliveryState::Sending,
         names_me: false,
     }
 }
 
 /// Something that this program says.
-pub(crate) fn note(id: LineId, kind: Kind, text: String, time_ms: u64) -> Entry {
+pub(crate) fn note(id: EntryId, kind: EntryKind, text: String, time_ms: u64) -> Entry {
     Entry {
         id,
         kind,
@@ -89,7 +89,7 @@ pub(crate) fn note(id: LineId, kind: Kind, text: String, time_ms: u64) -> Entry 
         key: None,
         time_ms,
         text,
-        state: State::Safe,
+        state: DeliveryState::Replicated,
         names_me: false,
     }
 }
@@ -168,14 +168,14 @@ mod tests {
                 body: [body.encode(), besides].concat(),
             };
             let line = Line { origin: Origin::new(9), event: Arc::new(event) };
-            let entry = entry(LineId(1), &line, None).unwrap();
+            let entry = entry(EntryId(1), &line, None).unwrap();
             (entry.kind, entry.text)
         };
         let waves = "/me waves".to_owned();
-        assert_eq!(shown(&waves, Manner::Done), (Kind::Done, "waves".into()));
-        assert_eq!(shown("/notice stored", Manner::Notice), (Kind::Notice, "stored".into()));
+        assert_eq!(shown(&waves, Manner::Done), (EntryKind::Emote, "waves".into()));
+        assert_eq!(shown("/notice stored", Manner::Notice), (EntryKind::Notice, "stored".into()));
         // An older server took no notice of such marks.
-        assert_eq!(shown(&waves, Manner::Said), (Kind::Said, waves.clone()));
-        assert_eq!(shown("waves", Manner::Done), (Kind::Said, "waves".into()));
+        assert_eq!(shown(&waves, Manner::Said), (EntryKind::Message, waves.clone()));
+        assert_eq!(shown("waves", Manner::Done), (EntryKind::Message, "waves".into()));
     }
 }

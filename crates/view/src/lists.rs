@@ -7,7 +7,7 @@ use chatty_core::id::Slot;
 use chatty_core::session::{Line, Participant, RoomInfo, Status};
 
 use crate::line;
-use crate::screen::LineId;
+use crate::model::EntryId;
 
 /// Most entries of a list that have a line each.
 const LISTED_MAX: usize = 200;
@@ -106,7 +106,7 @@ pub(crate) fn pinned(lines: &[Line]) -> String {
         return "nothing is pinned here; ops pin a line with /pin and a word of it".into();
     }
     let one = |line: &Line| {
-        let entry = line::entry(LineId(0), line, None)?;
+        let entry = line::entry(EntryId(0), line, None)?;
         Some(format!("  {}: {}", entry.who.map(|(_, nick)| nick).unwrap_or_default(), entry.text))
     };
     format!("pinned:\n{}", listed(lines.iter().filter_map(one), lines.len()))

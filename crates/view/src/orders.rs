@@ -12,7 +12,7 @@ use chatty_core::id::RoomId;
 
 use crate::asked::Asked;
 use crate::grammar::{person, split};
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind};
 use crate::view::View;
 
 /// What to tell somebody who opens a room to everybody.
@@ -127,12 +127,12 @@ fn words(name: &str, rules: Rules) -> String {
 }
 
 impl View {
-    pub(crate) fn order(&mut self, front: Conv, order: Order) {
+    pub(crate) fn order(&mut self, front: ConversationId, order: Order) {
         let room = match (front, &order) {
-            (Conv::Room(room), _) => room,
+            (ConversationId::Room(room), _) => room,
             // It needs none.
-            (Conv::Person(_), Order::Group(_)) => Default::default(),
-            (Conv::Person(_), _) => return self.no_room(front),
+            (ConversationId::Person(_), Order::Group(_)) => Default::default(),
+            (ConversationId::Person(_), _) => return self.no_room(front),
         };
         match order {
             Order::Ban(nick, for_ms, reason) => {
@@ -185,23 +185,23 @@ impl View {
     }
 
     /// Lets somebody into a room, and tells that where it was asked for.
-    pub(crate) fn let_in(&mut self, front: Conv, room: RoomId, nick: String) {
+    pub(crate) fn let_in(&mut self, front: ConversationId, room: RoomId, nick: String) {
         let text = format!("{nick} may join now, and is told so if he is there");
         let let_in = LetIn { room, whom: Whom::Nick(nick) };
         self.ask_feature(front, Asked::Done(text), &let_in);
     }
 
     /// Whether everybody may read there, as far as that is known.
-    fn is_open(&self, conv: Conv) -> bool {
+    fn is_open(&self, conv: ConversationId) -> bool {
         let rules = self.conversations.get(&conv).and_then(|conversation| conversation.rules);
         rules.is_some_and(|rules| rules.door == Door::Open)
     }
 
-    fn tell_rules(&mut self, conv: Conv) {
+    fn tell_rules(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else { return };
         let text = words(&conversation.name, conversation.rules.unwrap_or_default());
         let how = "/room open, invited, listed, hidden, all, members, registered or ops changes it";
-        self.tell(conv, Kind::Answer, format!("{text}. {how}"));
+        self.tell(conv, EntryKind::Info, format!("{text}. {how}"));
     }
 
     /// The servers tell how a room is.
@@ -209,15 +209,18 @@ impl View {
         let RoomIs { room, name, rules, to_you } = is;
         match to_you {
             ToYou::Joinable { by } => {
-                self.tell_front(Kind::Answer, format!("{by} lets you into {name}: /join {name}"));
+                self.tell_front(
+                    EntryKind::Info,
+                    format!("{by} lets you into {name}: /join {name}"),
+                );
             }
             ToYou::Open => {
-                let conv = Conv::Room(room);
+                let conv = ConversationId::Room(room);
                 self.called(conv, &name);
                 let Some(conversation) = self.conversations.get_mut(&conv) else { return };
                 let before = conversation.rules.replace(rules);
                 if before.is_some_and(|before| before != rules) {
-                    self.tell(conv, Kind::Answer, words(&name, rules));
+                    self.tell(conv, EntryKind::Info, words(&name, rules));
                 }
             }
         }

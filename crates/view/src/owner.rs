@@ -1,7 +1,7 @@
 //! What a person does for the whole cluster: own it, let people in, look who is there, shut somebody out.
 
 use chatty_core::chat::features::appoint::Appoint;
-use chatty_core::chat::features::census::{Kind as Account, PeopleOfCluster, Resident, Seen};
+use chatty_core::chat::features::census::PeopleOfCluster;
 use chatty_core::chat::features::invite::{Invite, UseInvitation};
 use chatty_core::chat::features::owner::Own;
 use chatty_core::chat::features::suspend::{Suspend, Term};
@@ -16,7 +16,7 @@ use crate::affairs::places::Care;
 use crate::asked::Asked;
 use crate::grammar::Said;
 use crate::lists::listed;
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::view::View;
 
 /// An invitation that is made here is good for a week.
@@ -32,7 +32,7 @@ impl View {
     }
 
     /// A server has let this account in.
-    pub(crate) fn open_link(&mut self, conv: Conv) {
+    pub(crate) fn open_link(&mut self, conv: ConversationId) {
         match self.link.take() {
             Some((Purpose::Own, secret)) => self.own(conv, secret),
             Some((Purpose::Join, secret)) => self.accept(conv, secret),
@@ -40,17 +40,17 @@ impl View {
         }
     }
 
-    fn own(&mut self, conv: Conv, secret: Secret) {
+    fn own(&mut self, conv: ConversationId, secret: Secret) {
         let text = "this cluster is yours; /people shows who is here, /link lets others in";
         self.ask_feature(conv, Asked::Done(text.into()), &Own { secret });
     }
 
-    fn accept(&mut self, conv: Conv, secret: Secret) {
+    fn accept(&mut self, conv: ConversationId, secret: Secret) {
         self.ask_feature(conv, Asked::Accept, &UseInvitation { secret });
     }
 
     /// What was typed about the cluster.
-    pub(crate) fn carry_out_for_cluster(&mut self, front: Conv, said: Said) {
+    pub(crate) fn carry_out_for_cluster(&mut self, front: ConversationId, said: Said) {
         let done = match said {
             Said::Own(link) => secret_of(&link, Purpose::Own).map(|secret| self.own(front, secret)),
             Said::Accept(link) => {
@@ -58,8 +58,8 @@ impl View {
             }
             Said::Link(people) => {
                 let room = match front {
-                    Conv::Room(room) => Some(room),
-                    Conv::Person(_) => None,
+                    ConversationId::Room(room) => Some(room),
+                    ConversationId::Person(_) => None,
                 };
                 self.invite(front, room, people.as_deref())
             }
@@ -81,14 +81,14 @@ impl View {
             _ => Ok(()),
         };
         if let Err(why) = done {
-            self.tell(front, Kind::Trouble, why.into());
+            self.tell(front, EntryKind::Error, why.into());
         }
     }
 
     /// Makes a link into a room, or into the cluster alone.
     fn invite(
         &mut self,
-        front: Conv,
+        front: ConversationId,
         room: Option<RoomId>,
         people: Option<&str>,
     ) -> Result<(), &'static str> {
@@ -99,14 +99,14 @@ impl View {
         Ok(())
     }
 
-    pub(crate) fn suspend(&mut self, conv: Conv, person: &Participant, reason: String) {
+    pub(crate) fn suspend(&mut self, conv: ConversationId, person: &Participant, reason: String) {
         let text = format!("{} is out, on all servers; what he said stays", person.nick);
         let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
         self.ask_feature(conv, Asked::Done(text), &suspend);
     }
 
     /// Makes somebody something for the cluster.
-    pub(crate) fn give_office(&mut self, conv: Conv, person: &Participant, rank: Rank) {
+    pub(crate) fn give_office(&mut self, conv: ConversationId, person: &Participant, rank: Rank) {
         let nick = &person.nick;
         let text = match rank {
             Rank::Founder => format!("the cluster belongs to {nick} now"),
@@ -118,17 +118,17 @@ impl View {
     }
 
     /// The link that was made.
-    pub(crate) fn tell_links(&mut self, conv: Conv) {
+    pub(crate) fn tell_links(&mut self, conv: ConversationId) {
         let links: Vec<&str> = self.affairs.links.iter().map(Secret::reveal).collect();
         let text =
             format!("whoever opens one of these within a week comes in:\n{}", links.join("\n"));
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
     }
 
     /// Who is in the cluster.
-    pub(crate) fn tell_residents(&mut self, conv: Conv) {
-        let text = residents(&self.affairs.people);
-        self.tell(conv, Kind::Answer, format!("in the cluster:\n{text}"));
+    pub(crate) fn tell_residents(&mut self, conv: ConversationId) {
+        let text = residents(&self.affairs.users);
+        self.tell(conv, EntryKind::Info, format!("in the cluster:\n{text}"));
     }
 }
 
@@ -144,23 +144,20 @@ fn secret_of(link: &str, wanted: Purpose) -> Result<Secret, &'static str> {
 }
 
 /// First those who are here, then by name: people with a registered one before all the guests that ever came.
-fn residents(people: &[Resident]) -> String {
-    let mut people: Vec<&Resident> = people.iter().collect();
+fn residents(people: &[UserSummary]) -> String {
+    let mut people: Vec<&UserSummary> = people.iter().collect();
     people.sort_by_cached_key(|one| {
-        (one.seen != Seen::Now, one.kind == Account::Guest, one.nick.to_lowercase())
+        (one.presence != Presence::Online, !one.is_registered, one.nick.to_lowercase())
     });
     listed(people.iter().map(|one| resident(one)), people.len())
 }
 
-fn resident(resident: &Resident) -> String {
-    let seen = match resident.seen {
-        Seen::Now => "here",
-        Seen::Until(_) | Seen::Unknown => "away",
-    };
-    let office = match resident.rank {
-        Rank::Founder => " (owner)",
-        Rank::Op => " (invites)",
-        Rank::Member => "",
+fn resident(resident: &UserSummary) -> String {
+    let seen = if resident.presence == Presence::Online { "here" } else { "away" };
+    let office = match resident.role {
+        Role::Founder => " (owner)",
+        Role::Moderator => " (invites)",
+        Role::Member => "",
     };
     let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
     format!("  {}{office}, {seen}{suspended}", resident.nick)
@@ -168,18 +165,23 @@ fn resident(resident: &Resident) -> String {
 
 #[cfg(test)]
 mod tests {
+    use chatty_core::chat::features::census::{Kind as Account, Resident, Seen};
+
     use super::*;
 
     #[test]
     fn many_guests_hide_nobody_who_is_here_or_registered() {
-        let one = |nick: &str, kind, seen| Resident {
-            account: AccountId::new(1),
-            nick: nick.into(),
-            kind,
-            seen,
-            rooms: 0,
-            rank: Rank::Member,
-            suspended: None,
+        let one = |nick: &str, kind, seen| {
+            let (account, nick, rank) = (AccountId::new(1), nick.into(), Rank::Member);
+            UserSummary::from(Resident {
+                account,
+                nick,
+                kind,
+                seen,
+                rooms: 0,
+                rank,
+                suspended: None,
+            })
         };
         let (guest, away) = (Account::Guest, Seen::Unknown);
         let mut all = vec![one("guest", guest, away); 300];

@@ -7,7 +7,7 @@ use chatty_core::time::Key;
 use crate::asked::Asked;
 use crate::conversation::Standing;
 use crate::line;
-use crate::screen::{Conv, Kind, LineId};
+use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::timeline::{Above, Below, Found, Keep, LINES_MAX};
 use crate::topic::RoomTopic;
 use crate::view::{PAGE, View};
@@ -17,7 +17,7 @@ const LONG_BYTES: usize = 256 * 1024;
 
 impl View {
     pub(crate) fn on_opened(&mut self, opened: &RoomOpened) {
-        let conv = Conv::Room(opened.room.id);
+        let conv = ConversationId::Room(opened.room.id);
         let me = self.client.account();
         let entries: Vec<_> = (opened.lines.iter())
             .filter_map(|line| Some((line.key(), line::entry(self.line_id(), line, me)?)))
@@ -38,12 +38,12 @@ impl View {
             let name = &opened.room.name;
             let text =
                 format!("there was no room {name}: you made it. /delete {name} takes it back.");
-            self.tell(conv, Kind::Answer, text);
+            self.tell(conv, EntryKind::Info, text);
         }
         self.watch(conv);
     }
 
-    pub(crate) fn on_page(&mut self, conv: Conv, before: Option<Key>, page: &Page) {
+    pub(crate) fn on_page(&mut self, conv: ConversationId, before: Option<Key>, page: &Page) {
         let me = self.client.account();
         let entries: Vec<_> = (page.lines.iter())
             .filter_map(|line| Some((line.key(), line::entry(self.line_id(), line, me)?)))
@@ -52,11 +52,11 @@ impl View {
         let above = if page.more { Above::Perhaps } else { Above::Nothing };
         if before.is_none() {
             conversation.lines.renew(entries, above);
-            if matches!(conv, Conv::Person(_)) {
+            if matches!(conv, ConversationId::Person(_)) {
                 conversation.standing = Standing::Open;
             }
         } else if conversation.lines.oldest() == before {
-            if matches!(conv, Conv::Person(_)) {
+            if matches!(conv, ConversationId::Person(_)) {
                 // In rooms a mark covers all lines above it, in direct messages only the ones it names.
                 conversation.late = conversation.late.max(entries.last().map(|(key, _)| *key));
             }
@@ -77,7 +77,12 @@ impl View {
     }
 
     /// Lines that were asked for do not come. Those above are asked for again as soon as somebody scrolls there.
-    pub(crate) fn on_no_page(&mut self, conv: Conv, before: Option<Key>, failure: &Failure) {
+    pub(crate) fn on_no_page(
+        &mut self,
+        conv: ConversationId,
+        before: Option<Key>,
+        failure: &Failure,
+    ) {
         self.seeks_new = None;
         let is_late = *failure == Failure::TimedOut;
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
@@ -87,7 +92,7 @@ impl View {
             }
             conversation.lines.set_below(Below::Cut);
         }
-        if matches!(conv, Conv::Person(_)) && conversation.standing == Standing::Opening {
+        if matches!(conv, ConversationId::Person(_)) && conversation.standing == Standing::Opening {
             conversation.standing = Standing::Listed;
         }
         conversation.lines.set_above(if is_late { Above::Perhaps } else { Above::Nothing });
@@ -95,23 +100,25 @@ impl View {
             self.open_again(conv);
         } else {
             // Somebody who may not read there is told so once, and not at each scroll.
-            self.tell(conv, Kind::Trouble, failure.to_string());
+            self.tell(conv, EntryKind::Error, failure.to_string());
         }
     }
 
     /// A slow server is asked again for the conversation in front. Another one is asked once it has told what there is.
-    pub(crate) fn open_again(&mut self, conv: Conv) {
+    pub(crate) fn open_again(&mut self, conv: ConversationId) {
         if self.front == Some(conv) && self.client.server().is_some() {
             self.open(conv);
         }
     }
 
     /// Asks for lines: those before a key, or the newest.
-    pub(crate) fn read_page(&mut self, conv: Conv, before: Option<Key>) {
+    pub(crate) fn read_page(&mut self, conv: ConversationId, before: Option<Key>) {
         let of = match (conv, self.conversations.get(&conv)) {
-            (Conv::Person(account), _) => Target::Account(account),
-            (Conv::Room(room), Some(conversation)) => Target::Room(conversation.said(room)),
-            (Conv::Room(_), None) => return,
+            (ConversationId::Person(account), _) => Target::Account(account),
+            (ConversationId::Room(room), Some(conversation)) => {
+                Target::Room(conversation.said(room))
+            }
+            (ConversationId::Room(_), None) => return,
         };
         let ask = Ask::History { of, before, limit: PAGE };
         self.ask(conv, Asked::Page(before), ask);
@@ -133,7 +140,7 @@ impl View {
 
     /// Fetches page after page until the first new line is there, or until its person goes elsewhere.
     pub(crate) fn read_to_new(&mut self) {
-        let is_above = |front: &Conv| {
+        let is_above = |front: &ConversationId| {
             self.conversations.get(front).is_some_and(|c| self.first_new_in(c) == Found::Above)
         };
         self.seeks_new = self.front.filter(is_above);
@@ -143,7 +150,7 @@ impl View {
     }
 
     /// Below the lines that are here, some were dropped. Somebody who scrolls down to there gets the newest ones.
-    pub(crate) fn read_below(&mut self, id: LineId) {
+    pub(crate) fn read_below(&mut self, id: EntryId) {
         let Some(front) = self.front else { return };
         let Some(conversation) = self.conversations.get(&front) else { return };
         let lines = &conversation.lines;

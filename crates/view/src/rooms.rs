@@ -12,7 +12,7 @@ use chatty_core::types::name::{composed, fold};
 use crate::affairs::places::Care;
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing, joined};
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind};
 use crate::view::View;
 
 /// The answer to who names a conversation that he has to go to first.
@@ -20,29 +20,29 @@ pub(crate) const UNLISTED: &str = "that is not in your list; go there first";
 
 impl View {
     /// The conversation of the room with that name. If there is none, the id is one that no conversation has.
-    pub(crate) fn room_called(&self, name: &str) -> Conv {
+    pub(crate) fn room_called(&self, name: &str) -> ConversationId {
         let (mut room, folded) = (RoomId::public(name), fold(name));
-        let is_called_so = |conv: &Conv, c: &Conversation| {
-            matches!(conv, Conv::Room(_)) && fold(&c.name) == folded
+        let is_called_so = |conv: &ConversationId, c: &Conversation| {
+            matches!(conv, ConversationId::Room(_)) && fold(&c.name) == folded
         };
-        let likely = self.conversations.get_key_value(&Conv::Room(room));
+        let likely = self.conversations.get_key_value(&ConversationId::Room(room));
         let mut all = likely.into_iter().chain(&self.conversations);
         if let Some((conv, _)) = all.find(|(conv, c)| is_called_so(conv, c)) {
             return *conv;
         }
-        while self.conversations.contains_key(&Conv::Room(room)) {
+        while self.conversations.contains_key(&ConversationId::Room(room)) {
             room = room.successor();
         }
-        Conv::Room(room)
+        ConversationId::Room(room)
     }
 
     /// The conversation that was begun by a name turns out to be that of this room.
-    pub(crate) fn becomes(&mut self, begun: Conv, room: Conv) {
+    pub(crate) fn becomes(&mut self, begun: ConversationId, room: ConversationId) {
         if begun == room {
             return;
         }
         let Some(mut conversation) = self.conversations.remove(&begun) else { return };
-        let is_there = |conv: &&mut Conv| **conv == begun;
+        let is_there = |conv: &&mut ConversationId| **conv == begun;
         let asked = self.asked.values_mut().map(|(conv, _)| conv);
         asked.filter(is_there).for_each(|conv| *conv = room);
         let saying = self.saying.iter().filter(|(_, conv)| **conv == begun);
@@ -80,13 +80,15 @@ impl View {
     }
 
     /// A room has that name now. It is told there, if the room is open.
-    pub(crate) fn called(&mut self, conv: Conv, name: &str) {
+    pub(crate) fn called(&mut self, conv: ConversationId, name: &str) {
         let known = self.conversations.get_mut(&conv).filter(|c| c.standing == Standing::Open);
-        let Some(known) = known.filter(|c| matches!(conv, Conv::Room(_)) && c.name != name) else {
+        let Some(known) =
+            known.filter(|c| matches!(conv, ConversationId::Room(_)) && c.name != name)
+        else {
             return;
         };
         let before = std::mem::replace(&mut known.name, name.to_owned());
-        self.tell(conv, Kind::Answer, format!("{before} is called {name} now"));
+        self.tell(conv, EntryKind::Info, format!("{before} is called {name} now"));
     }
 
     /// Joins a room that is not in the list. If that makes the room, its person is told so: he may have mistyped it.
@@ -96,7 +98,7 @@ impl View {
         self.join(name);
     }
 
-    pub(crate) fn make_room(&mut self, front: Conv, name: String) {
+    pub(crate) fn make_room(&mut self, front: ConversationId, name: String) {
         match check_room(&name) {
             Ok(()) => {
                 self.ask_feature(
@@ -106,11 +108,11 @@ impl View {
                 );
                 self.type_ahead(name);
             }
-            Err(why) => self.tell(front, Kind::Trouble, why),
+            Err(why) => self.tell(front, EntryKind::Error, why),
         }
     }
 
-    pub(crate) fn rename_room(&mut self, front: Conv, room: RoomId, name: &str) {
+    pub(crate) fn rename_room(&mut self, front: ConversationId, room: RoomId, name: &str) {
         let name = composed(name);
         self.ask_feature(front, Asked::Renamed(name.clone()), &RenameRoom { room, name });
     }
@@ -118,7 +120,7 @@ impl View {
     pub(crate) fn delete_room(&mut self, name: &str) {
         let conv = self.room_called(name);
         match conv {
-            Conv::Room(room) if self.conversations.contains_key(&conv) => {
+            ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
                 self.ask_feature(conv, Asked::Leave, &DeleteRoom { room });
             }
             _ => {

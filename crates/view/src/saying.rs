@@ -6,7 +6,7 @@ use chatty_core::session::{Level, Target, id_and_name};
 use chatty_core::types::manner::Manner;
 
 use crate::line;
-use crate::screen::{Conv, Kind, LineId, State};
+use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind};
 use crate::view::View;
 
 /// Most messages that one text becomes: 1 MB.
@@ -14,21 +14,21 @@ const PIECES_MAX: usize = 64;
 
 impl View {
     /// Says something in a conversation; tells whether that could be done.
-    pub(crate) fn say(&mut self, conv: Conv, text: &str) -> bool {
+    pub(crate) fn say(&mut self, conv: ConversationId, text: &str) -> bool {
         if self.logs_in() {
             let why = "you are logging in: that was not sent. Say it again in a moment.";
-            self.tell(conv, Kind::Trouble, why.into());
+            self.tell(conv, EntryKind::Error, why.into());
             return false;
         }
         let Some(pieces) = pieces(text, PIECES_MAX) else {
             let why = "that is too long: up to 1 MB can be said at once. It is kept in the box.";
-            self.tell(conv, Kind::Trouble, why.into());
+            self.tell(conv, EntryKind::Error, why.into());
             return false;
         };
         let Some(conversation) = self.conversations.get(&conv) else { return true };
         let to = match conv {
-            Conv::Room(room) => Target::Room(conversation.said(room)),
-            Conv::Person(account) => Target::Account(account),
+            ConversationId::Room(room) => Target::Room(conversation.said(room)),
+            ConversationId::Person(account) => Target::Account(account),
         };
         for text in pieces {
             let (ticket, id) = (self.ticket(), self.line_id());
@@ -50,10 +50,12 @@ impl View {
         if name.is_empty() { &self.called_before } else { name }
     }
 
-    pub(crate) fn say_again(&mut self, id: LineId) {
+    pub(crate) fn say_again(&mut self, id: EntryId) {
         let Some(front) = self.front.filter(|_| !self.logs_in()) else { return };
         let Some(conversation) = self.conversations.get_mut(&front) else { return };
-        let is_unsaid = |state: &State| matches!(state, State::Refused(_) | State::Doubtful(_));
+        let is_unsaid = |state: &DeliveryState| {
+            matches!(state, DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_))
+        };
         if !conversation.lines.get(id).is_some_and(|entry| is_unsaid(&entry.state)) {
             return;
         }
@@ -67,12 +69,12 @@ impl View {
         let conv = match to {
             Target::Room(said) => {
                 let (room, name) = id_and_name(said);
-                let conv = room.map_or_else(|| self.room_called(name), Conv::Room);
+                let conv = room.map_or_else(|| self.room_called(name), ConversationId::Room);
                 self.conversation(conv, name).has_its_id |= room.is_some();
                 conv
             }
             Target::Account(account) => {
-                let conv = Conv::Person(*account);
+                let conv = ConversationId::Person(*account);
                 self.conversation(conv, "");
                 conv
             }
@@ -89,7 +91,7 @@ impl View {
 
     /// A conversation is closed. What is on its way there is remembered until its answer: if it is refused, nobody
     /// would see that there any more.
-    pub(crate) fn forget(&mut self, conv: Conv) {
+    pub(crate) fn forget(&mut self, conv: ConversationId) {
         let Some(mut conversation) = self.conversations.remove(&conv) else { return };
         for (ticket, _) in self.saying.iter().filter(|(_, of)| **of == conv) {
             if let Some(entry) = conversation.lines.take_own(*ticket) {
@@ -109,8 +111,8 @@ impl View {
         self.take_left(message.ticket);
         let Some(conv) = self.saying.get(&message.ticket).copied() else { return };
         let state = match message.level {
-            Level::Stored => State::Stored,
-            Level::Replicated => State::Safe,
+            Level::Stored => DeliveryState::Stored,
+            Level::Replicated => DeliveryState::Replicated,
         };
         if message.level == Level::Replicated {
             self.saying.remove(&message.ticket);
@@ -133,17 +135,17 @@ impl View {
 
     /// A message of mine was not said, or perhaps not. It stays where it stands, to be said again, or until a server
     /// that has taken it comes back. If its conversation is closed, its writer is told wherever he is.
-    pub(crate) fn on_unsaid(&mut self, conv: Conv, ticket: Ticket, failure: &Failure) {
+    pub(crate) fn on_unsaid(&mut self, conv: ConversationId, ticket: Ticket, failure: &Failure) {
         if let Some(left) = self.take_left(ticket) {
             let not = if failure.is_certain() { "was not said" } else { "was perhaps not said" };
-            return self.tell_front(Kind::Trouble, format!("{failure}. This {not} to {left}"));
+            return self.tell_front(EntryKind::Error, format!("{failure}. This {not} to {left}"));
         }
         let (me, mid) = (self.me(), self.client.given_up(ticket));
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         if let Some(mut entry) = conversation.lines.take_own(ticket) {
             entry.state = match failure {
-                Failure::Refused(_, why) => State::Refused(why.clone()),
-                failure => State::Doubtful(failure.to_string()),
+                Failure::Refused(_, why) => DeliveryState::Rejected(why.clone()),
+                failure => DeliveryState::Unconfirmed(failure.to_string()),
             };
             entry.mid = mid;
             entry.who = entry.who.map(|(_, nick)| (me, nick));

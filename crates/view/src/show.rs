@@ -2,12 +2,15 @@
 
 use std::cmp::Reverse;
 
-use chatty_core::chat::features::doors::Door;
+use chatty_core::chat::features::doors::{Door, Listing, Rules, Writers};
 use chatty_core::chat::features::servers::Seen;
 use chatty_core::event::Rank;
 
 use crate::conversation::{Conversation, Standing};
-use crate::screen::{Conv, Entry, Front, Kind, Line, LineId, Look, Screen, ServerSeen, State, Who};
+use crate::model::{
+    ActiveConversation, Author, ConversationId, ConversationSummary, DeliveryState, EntryId,
+    EntryKind, ServerStatus, Snapshot, TimelineEntry, Viewport,
+};
 use crate::text::{Callers, calls, spans};
 use crate::timeline::{self, Found, Window};
 use crate::view::View;
@@ -17,20 +20,20 @@ const NAMES_MAX: usize = 100;
 
 impl View {
     /// All that is on the screen.
-    pub fn show(&self, look: &Look) -> Screen {
-        Screen {
+    pub fn snapshot(&self, look: &Viewport) -> Snapshot {
+        Snapshot {
             me: self.client.called().to_owned(),
-            standing: self.troubles.standing(self.now),
+            connection: self.troubles.standing(self.now),
             servers: self.servers_seen(),
-            list: self.list(),
-            front: self.front.and_then(|conv| self.front(conv, look)),
+            conversations: self.list(),
+            active: self.front.and_then(|conv| self.front(conv, look)),
             clock_ms: self.clock_ms(),
         }
     }
 
     /// The line of the conversation in front that stands `by` lines below another one, or below the top; `None` if
     /// there are fewer.
-    pub fn below(&self, from: Option<LineId>, by: usize) -> Option<LineId> {
+    pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
         let lines = &self.conversations.get(&self.front?)?.lines;
         lines.below_line(from, by, |entry| self.is_wanted(entry))
     }
@@ -39,116 +42,119 @@ impl View {
         entry.who.as_ref().is_none_or(|(account, _)| !self.is_ignored(*account))
     }
 
-    fn servers_seen(&self) -> Vec<ServerSeen> {
+    fn servers_seen(&self) -> Vec<ServerStatus> {
         let mine = self.client.server();
         if self.servers.is_empty() {
             // If the server does not tell: those it named, and mine among them.
             let named = self.client.servers().into_iter().map(|server| server.name);
             return named
-                .map(|name| ServerSeen { is_up: true, is_mine: mine == Some(&name), name })
+                .map(|name| ServerStatus { is_up: true, is_current: mine == Some(&name), name })
                 .collect();
         }
-        let seen = |Seen { name, is_up }: &Seen| ServerSeen {
+        let seen = |Seen { name, is_up }: &Seen| ServerStatus {
             name: name.clone(),
             is_up: *is_up || mine == Some(name),
-            is_mine: mine == Some(name),
+            is_current: mine == Some(name),
         };
         self.servers.iter().map(seen).collect()
     }
 
     /// Rooms by name, then people, with the last speaker first.
-    fn list(&self) -> Vec<Entry> {
-        let mut all: Vec<(&Conv, &Conversation)> = self.conversations.iter().collect();
+    fn list(&self) -> Vec<ConversationSummary> {
+        let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         all.sort_by_cached_key(|(conv, c)| match conv {
-            Conv::Room(_) => (0, Reverse(None), c.name.to_lowercase(), **conv),
-            Conv::Person(_) => (1, Reverse(c.news.newest), c.name.to_lowercase(), **conv),
+            ConversationId::Room(_) => (0, Reverse(None), c.name.to_lowercase(), **conv),
+            ConversationId::Person(_) => (1, Reverse(c.news.newest), c.name.to_lowercase(), **conv),
         });
-        let entry = |(conv, c): (&Conv, &Conversation)| {
+        let entry = |(conv, c): (&ConversationId, &Conversation)| {
             let (unread, calls) = match (self.is_quiet(*conv), conv) {
                 _ if self.is_seen(*conv) => (0, 0),
                 (false, _) => (c.news.unread, c.news.calls),
-                (true, Conv::Room(_)) => (0, c.news.calls),
-                (true, Conv::Person(_)) => (0, 0),
+                (true, ConversationId::Room(_)) => (0, c.news.calls),
+                (true, ConversationId::Person(_)) => (0, 0),
             };
-            Entry {
-                conv: *conv,
+            ConversationSummary {
+                id: *conv,
                 name: c.name.clone(),
-                is_closed: c.door == Door::Invited,
+                is_private: c.door == Door::Invited,
                 unread,
-                calls,
+                mentions: calls,
                 is_muted: self.is_muted(*conv),
-                is_front: self.front == Some(*conv),
+                is_active: self.front == Some(*conv),
                 has_draft: !c.draft.is_empty(),
             }
         };
         all.into_iter().map(entry).collect()
     }
 
-    fn front(&self, conv: Conv, look: &Look) -> Option<Front> {
+    fn front(&self, conv: ConversationId, look: &Viewport) -> Option<ActiveConversation> {
         let c = self.conversations.get(&conv)?;
         let wanted = |entry: &timeline::Entry| self.is_wanted(entry);
-        let Window { lines, older, newer } = c.lines.window(look.lines, look.upto, wanted);
+        let Window { lines, older, newer } = c.lines.window(look.count, look.last, wanted);
         let callers = self.callers(conv);
-        let mut lines: Vec<Line> =
+        let mut lines: Vec<TimelineEntry> =
             lines.into_iter().map(|entry| self.line(entry, &callers)).collect();
         let new = self.first_new_in(c);
         let first_new = if let Found::Here(line) = new { Some(line) } else { None };
         for line in &mut lines {
-            line.first_unread = Some(line.id) == first_new;
+            line.is_first_unread = Some(line.id) == first_new;
         }
         let has_new_above = lines.first().is_some_and(|first| match new {
             Found::Nowhere => false,
             Found::Above => true,
             Found::Here(new) => c.lines.is_above(new, first.id),
         });
-        Some(Front {
-            conv,
+        Some(ActiveConversation {
+            id: conv,
             name: c.name.clone(),
-            is_closed: c.door == Door::Invited,
-            rank: c.rank,
+            is_private: c.door == Door::Invited,
+            rules: c.rules.map(rule_arguments).unwrap_or_default(),
+            role: c.rank.map(Into::into),
             topic: c.topic.text().to_owned(),
             pins: c.pins,
-            lines,
-            older,
+            entries: lines,
+            history: older,
             newer,
-            first_new,
-            has_new_above,
-            crowd: c.crowd.clone(),
+            first_unread: first_new,
+            has_unread_above: has_new_above,
+            members: c.crowd.clone(),
             draft: self.draft().to_owned(),
-            silence: self.awaits().or_else(|| self.silence(conv)),
-            is_typed_ahead: self.awaits().is_some(),
+            read_only_reason: self.awaits().or_else(|| self.silence(conv)),
+            is_draft_pending: self.awaits().is_some(),
         })
     }
 
-    fn line(&self, entry: &timeline::Entry, callers: &Callers) -> Line {
+    fn line(&self, entry: &timeline::Entry, callers: &Callers) -> TimelineEntry {
         let text = match entry.kind {
-            Kind::Said | Kind::Done | Kind::Notice => spans(&entry.text, callers),
-            Kind::Answer | Kind::Trouble | Kind::Happened => {
+            EntryKind::Message | EntryKind::Emote | EntryKind::Notice => {
+                spans(&entry.text, callers)
+            }
+            EntryKind::Info | EntryKind::Error | EntryKind::Event => {
                 spans(&entry.text, &Callers::default())
             }
         };
         let me = self.client.account();
-        let who = entry.who.as_ref().map(|(account, nick)| Who {
+        let who = entry.who.as_ref().map(|(account, nick)| Author {
             account: *account,
             nick: nick.clone(),
             // What is on its way is mine, also before a server has told who I am.
-            is_me: Some(*account) == me || entry.state == State::Sending,
+            is_me: Some(*account) == me || entry.state == DeliveryState::Sending,
         });
         let is_me = who.as_ref().is_some_and(|who| who.is_me);
-        Line {
+        TimelineEntry {
             id: entry.id,
             kind: entry.kind,
-            who,
+            author: who,
             time_ms: entry.time_ms,
-            calls: !is_me && (entry.names_me || calls(&text)),
-            text,
-            state: entry.state.clone(),
-            first_unread: false,
+            mentions_me: !is_me && (entry.names_me || calls(&text)),
+            text: text.into_iter().map(Into::into).collect(),
+            delivery: entry.state.clone(),
+            is_first_unread: false,
         }
     }
 
     /// Whose names are marked in the texts of a conversation.
-    fn callers(&self, conv: Conv) -> Callers {
+    fn callers(&self, conv: ConversationId) -> Callers {
         let crowd = self.conversations.get(&conv).map(|c| c.crowd.people.as_slice());
         let people = crowd.unwrap_or_default().iter().take(NAMES_MAX);
         Callers::new(self.client.called(), self.words(), people.map(|person| person.nick.as_str()))
@@ -162,7 +168,8 @@ impl View {
         let spoke =
             spoke.filter(|(account, _)| *account != self.me()).map(|(_, nick)| nick.as_str());
         let there = front.into_iter().flat_map(|c| &c.crowd.people).map(|p| p.nick.as_str());
-        let others = self.conversations.iter().filter(|(conv, _)| matches!(conv, Conv::Person(_)));
+        let others =
+            self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Person(_)));
         let people = spoke.chain(there).chain(others.map(|(_, c)| c.name.as_str()));
         let mut seen = std::collections::BTreeSet::new();
         people.filter(|name| seen.insert(*name)).collect()
@@ -170,7 +177,8 @@ impl View {
 
     /// What the word before the cursor may become, the likeliest first.
     pub fn complete(&self, before: &str) -> Vec<String> {
-        let rooms = self.conversations.iter().filter(|(conv, _)| matches!(conv, Conv::Room(_)));
+        let rooms =
+            self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Room(_)));
         let rank = self.rank_in_front().unwrap_or(Rank::Member);
         crate::complete::complete(
             before,
@@ -182,22 +190,41 @@ impl View {
 
     /// My rank in the room in front; `None`: there is no room.
     pub(crate) fn rank_in_front(&self) -> Option<Rank> {
-        let room = self.front.filter(|front| matches!(front, Conv::Room(_)))?;
+        let room = self.front.filter(|front| matches!(front, ConversationId::Room(_)))?;
         // If no server tells my rank, everything is offered.
         Some(self.conversations.get(&room)?.rank.unwrap_or(Rank::Founder))
     }
 
     /// Why a conversation takes no line of mine now, if it does not.
-    pub(crate) fn silence(&self, conv: Conv) -> Option<String> {
+    pub(crate) fn silence(&self, conv: ConversationId) -> Option<String> {
         let silence = &self.conversations.get(&conv)?.silence;
         self.out_of(conv).or_else(|| (!silence.is_empty()).then(|| silence.clone()))
     }
 
     /// Why I am out of a room, if I am.
-    pub(crate) fn out_of(&self, conv: Conv) -> Option<String> {
+    pub(crate) fn out_of(&self, conv: ConversationId) -> Option<String> {
         match &self.conversations.get(&conv)?.standing {
             Standing::Out(why) => Some(why.clone()),
             _ => None,
         }
     }
+}
+
+/// A room's settings as the arguments of `/room`.
+fn rule_arguments(rules: Rules) -> Vec<&'static str> {
+    let door = match rules.door {
+        Door::Open => "open",
+        Door::Invited => "invited",
+    };
+    let listing = match rules.listing {
+        Listing::Listed => "listed",
+        Listing::Hidden => "hidden",
+    };
+    let writers = match rules.writers {
+        Writers::All => "all",
+        Writers::Members => "members",
+        Writers::Registered => "registered",
+        Writers::Ops => "ops",
+    };
+    vec![door, listing, writers]
 }

@@ -10,7 +10,7 @@ use chatty_core::client::Ticket;
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::time::Key;
 
-use crate::screen::{Kind, LineId, Older, State};
+use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
 
 /// Most lines held of the conversation in front. If there are more, the far end is dropped, and fetched again.
 pub(crate) const LINES_MAX: usize = 5000;
@@ -24,8 +24,8 @@ struct Place(Key, u64);
 /// A line as it came.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
-    pub(crate) id: LineId,
-    pub(crate) kind: Kind,
+    pub(crate) id: EntryId,
+    pub(crate) kind: EntryKind,
     /// Who said or did it, and the name he had.
     pub(crate) who: Option<(AccountId, String)>,
     pub(crate) mid: Option<Mid>,
@@ -33,7 +33,7 @@ pub(crate) struct Entry {
     pub(crate) key: Option<Key>,
     pub(crate) time_ms: u64,
     pub(crate) text: String,
-    pub(crate) state: State,
+    pub(crate) state: DeliveryState,
     /// Whether its server found my name in it.
     pub(crate) names_me: bool,
 }
@@ -44,7 +44,7 @@ pub(crate) struct Timeline {
     placed: BTreeMap<Place, Entry>,
     /// What is on its way, in the order it was said.
     own: VecDeque<(Ticket, Entry)>,
-    ids: BTreeMap<LineId, Place>,
+    ids: BTreeMap<EntryId, Place>,
     said: BTreeMap<(AccountId, Mid), Place>,
     last_note: u64,
     above: Above,
@@ -80,13 +80,13 @@ pub(crate) enum Found {
     /// Above all lines that are here.
     Above,
     /// It is this one.
-    Here(LineId),
+    Here(EntryId),
 }
 
 /// Some lines, oldest first.
 pub(crate) struct Window<'a> {
     pub(crate) lines: Vec<&'a Entry>,
-    pub(crate) older: Older,
+    pub(crate) older: HistoryState,
     pub(crate) newer: usize,
 }
 
@@ -113,7 +113,7 @@ impl Timeline {
         if let Some(held) = held {
             entry.id = held.id;
             // It was doubtful whether this was said, and it was.
-            if !matches!(held.state, State::Doubtful(_)) {
+            if !matches!(held.state, DeliveryState::Unconfirmed(_)) {
                 entry.state = held.state;
             }
         }
@@ -165,11 +165,11 @@ impl Timeline {
     }
 
     /// Any line that has a place.
-    pub(crate) fn get(&self, id: LineId) -> Option<&Entry> {
+    pub(crate) fn get(&self, id: EntryId) -> Option<&Entry> {
         self.placed.get(self.ids.get(&id)?)
     }
 
-    pub(crate) fn remove(&mut self, id: LineId) -> Option<Entry> {
+    pub(crate) fn remove(&mut self, id: EntryId) -> Option<Entry> {
         let place = self.ids.get(&id).copied()?;
         self.take(place)
     }
@@ -270,7 +270,7 @@ impl Timeline {
     }
 
     /// The same when somebody sees that line at the bottom of his screen: the end that is further from it is dropped.
-    pub(crate) fn trim_around(&mut self, max: usize, seen: Option<LineId>) {
+    pub(crate) fn trim_around(&mut self, max: usize, seen: Option<EntryId>) {
         if self.placed.len() <= max {
             return;
         }
@@ -283,10 +283,10 @@ impl Timeline {
     /// The line that stands `by` lines below another one, or below the top.
     pub(crate) fn below_line(
         &self,
-        from: Option<LineId>,
+        from: Option<EntryId>,
         by: usize,
         wanted: impl Fn(&Entry) -> bool,
-    ) -> Option<LineId> {
+    ) -> Option<EntryId> {
         let from = match from {
             Some(id) => Bound::Excluded(*self.ids.get(&id)?),
             None => Bound::Unbounded,
@@ -325,7 +325,7 @@ impl Timeline {
 
     /// If that line is on the screen: the key up to which everything is seen, which is the last one above the next
     /// wanted line. Notes have no key of their own, and lines on their way stand below all others.
-    pub(crate) fn seen_upto(&self, id: LineId, wanted: impl Fn(&Entry) -> bool) -> Option<Key> {
+    pub(crate) fn seen_upto(&self, id: EntryId, wanted: impl Fn(&Entry) -> bool) -> Option<Key> {
         let end = match self.ids.get(&id) {
             Some(place) => {
                 let mut below = self.placed.range((Bound::Excluded(*place), Bound::Unbounded));
@@ -340,7 +340,7 @@ impl Timeline {
     }
 
     /// Whether a line stands above another one. Lines on their way stand below all others.
-    pub(crate) fn is_above(&self, line: LineId, other: LineId) -> bool {
+    pub(crate) fn is_above(&self, line: EntryId, other: EntryId) -> bool {
         match (self.ids.get(&line), self.ids.get(&other)) {
             (Some(line), Some(other)) => line < other,
             (line, _) => line.is_some(),
@@ -351,7 +351,7 @@ impl Timeline {
     pub(crate) fn window(
         &self,
         count: usize,
-        upto: Option<LineId>,
+        upto: Option<EntryId>,
         wanted: impl Fn(&Entry) -> bool,
     ) -> Window<'_> {
         let upto = upto.and_then(|id| self.ids.get(&id).copied());
@@ -370,10 +370,10 @@ impl Timeline {
             self.placed.range(..=last).rev().map(|(_, entry)| entry).filter(|e| wanted(e));
         lines.extend(above.by_ref().take(count.saturating_sub(lines.len())));
         let older = match self.above {
-            _ if above.next().is_some() => Older::Here,
-            Above::Perhaps => Older::Perhaps,
-            Above::Coming => Older::Coming,
-            Above::Nothing => Older::Nothing,
+            _ if above.next().is_some() => HistoryState::Loaded,
+            Above::Perhaps => HistoryState::Unloaded,
+            Above::Coming => HistoryState::Loading,
+            Above::Nothing => HistoryState::Complete,
         };
         lines.reverse();
         Window { lines, older, newer }

@@ -6,7 +6,7 @@ use chatty_core::session::{Line, Page};
 use chatty_core::time::Key;
 
 use crate::asked::Asked;
-use crate::screen::Conv;
+use crate::model::ConversationId;
 use crate::view::View;
 
 /// The topic of a room, as far as it is known here.
@@ -79,7 +79,7 @@ enum Sure {
 impl View {
     /// A room has another topic, if that line sets one.
     pub(crate) fn on_topic(&mut self, line: &Line) {
-        let conv = Conv::Room(line.event.room);
+        let conv = ConversationId::Room(line.event.room);
         let Some(Body::Topic(set)) = line.event.body() else { return };
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         if conversation.topic.hear(line.key(), set.text) == Sure::No {
@@ -89,22 +89,22 @@ impl View {
 
     /// Asks a server which line set the topic of a room. A server that does not know is too old: then the likelier
     /// topic stands until the room is opened again.
-    pub(crate) fn ask_who_set(&mut self, conv: Conv) {
-        if let Conv::Room(room) = conv {
+    pub(crate) fn ask_who_set(&mut self, conv: ConversationId) {
+        if let ConversationId::Room(room) = conv {
             self.forget_who_set(conv);
             self.ask_feature(conv, Asked::Set, &TopicLine { room });
         }
     }
 
     /// An answer to a question from before the room was opened again would be older than what came with the room.
-    pub(crate) fn forget_who_set(&mut self, conv: Conv) {
+    pub(crate) fn forget_who_set(&mut self, conv: ConversationId) {
         let before = self.asked.iter().find(|(_, asked)| **asked == (conv, Asked::Set));
         if let Some(ticket) = before.map(|(ticket, _)| *ticket) {
             self.asked.remove(&ticket);
         }
     }
 
-    pub(crate) fn on_who_set(&mut self, conv: Conv, page: &Page) {
+    pub(crate) fn on_who_set(&mut self, conv: ConversationId, page: &Page) {
         let Some(line) = page.lines.last() else { return };
         if let Some(Body::Topic(set)) = line.event.body()
             && let Some(conversation) = self.conversations.get_mut(&conv)

@@ -3,7 +3,7 @@
 use chatty_core::client::LostWhy;
 use chatty_core::time::Time;
 
-use crate::screen::Standing;
+use crate::model::ConnectionState;
 
 /// Most servers whose trouble is remembered.
 const TROUBLES_MAX: usize = 64;
@@ -65,15 +65,18 @@ impl Troubles {
         self.ended = Some(why);
     }
 
-    pub(crate) fn standing(&self, now: Time) -> Standing {
+    pub(crate) fn standing(&self, now: Time) -> ConnectionState {
         if let Some(why) = &self.ended {
-            return Standing::Ended(why.clone());
+            return ConnectionState::Closed(why.clone());
         }
         if self.is_attached {
-            return Standing::Attached;
+            return ConnectionState::Connected;
         }
         let since = self.since.unwrap_or(now);
-        let for_ms = u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX);
-        Standing::Connecting { for_ms, why: self.why.iter().map(|(_, why)| why.clone()).collect() }
+        let elapsed_ms = u64::try_from(now.since(since).as_millis()).unwrap_or(u64::MAX);
+        ConnectionState::Connecting {
+            elapsed_ms,
+            errors: self.why.iter().map(|(_, why)| why.clone()).collect(),
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! The view: inputs in, outputs out, and [`View::show`] for what is on the screen.
+//! The view: inputs in, outputs out, and [`View::snapshot`] for what is on the screen.
 
 mod ahead;
 mod calls;
@@ -19,12 +19,14 @@ use chatty_core::time::{Key, Time};
 use chatty_core::types::link::Purpose;
 use chatty_core::types::secret::Secret;
 
-use crate::affairs::Affairs;
 use crate::asked::Asked;
 use crate::conversation::Conversation;
 use crate::kept::Kept;
 use crate::line;
-use crate::screen::{Act, Conv, Kind, LineId};
+use crate::model::{
+    AccountState, Action, ConversationId, EntryId, EntryKind, Notification, Visibility,
+};
+pub use crate::released::{Call, Sees};
 use crate::trouble::Troubles;
 pub(crate) use ahead::Ahead;
 pub(crate) use divider::Divider;
@@ -44,18 +46,9 @@ pub enum Input {
     /// From the network, for the client machine.
     Net(client::Input),
     /// The person did something.
-    Act(Act),
+    Action(Action),
     /// Whether anybody can see this face now.
-    Sees(Sees),
-}
-
-/// Whether anybody can see a face.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Sees {
-    /// It is in front of somebody.
-    Somebody,
-    /// It is hidden: no line counts as read, and calls are notified.
-    Nobody,
+    Visibility(Visibility),
 }
 
 /// What a face must do, in this order.
@@ -70,20 +63,7 @@ pub enum Output {
     /// Something on the screen has changed.
     Changed,
     /// Somebody calls.
-    Notify(Call),
-}
-
-/// A line that calls somebody who does not see it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Call {
-    /// Where.
-    pub conv: Conv,
-    /// The room's or the person's name.
-    pub name: String,
-    /// Who calls.
-    pub who: String,
-    /// What he says.
-    pub text: String,
+    Notify(Notification),
 }
 
 /// How a view begins.
@@ -108,25 +88,25 @@ pub struct View {
     last_ticket: u64,
     last_line: u64,
     visits: u64,
-    pub(crate) conversations: BTreeMap<Conv, Conversation>,
+    pub(crate) conversations: BTreeMap<ConversationId, Conversation>,
     /// People who were taken off the list, up to [`CONVERSATIONS_MAX`]. They come back with a new line.
     taken_off: BTreeSet<AccountId>,
-    pub(crate) front: Option<Conv>,
+    pub(crate) front: Option<ConversationId>,
     /// Where its person was before he went through the conversations with news.
-    back_to: Option<Conv>,
+    back_to: Option<ConversationId>,
     /// What is typed while somebody is looked for.
     ahead: Option<Ahead>,
     /// The conversation whose older lines are fetched until its first new one is there.
-    pub(crate) seeks_new: Option<Conv>,
+    pub(crate) seeks_new: Option<ConversationId>,
     /// The lowest line on the screen, as the face told last.
-    lowest: Option<LineId>,
+    lowest: Option<EntryId>,
     /// What is typed before there is a conversation.
     homeless: String,
     /// Notes for the first conversation, until there is one.
-    early: Vec<(Kind, String)>,
+    early: Vec<(EntryKind, String)>,
     /// The name I went by last time.
     pub(crate) called_before: String,
-    pub(crate) sees: Sees,
+    pub(crate) sees: Visibility,
     pub(crate) following: Following,
     /// The last request for what this account has.
     pub(crate) follow: Ticket,
@@ -145,12 +125,12 @@ pub struct View {
     pub(crate) away: Option<String>,
     /// Whether this server has shown me as away since I said so.
     pub(crate) is_seen_away: bool,
-    pub(crate) affairs: Affairs,
+    pub(crate) affairs: AccountState,
     /// The link that led here, to be opened once a server has let this account in.
     pub(crate) link: Option<(Purpose, Secret)>,
-    pub(crate) asked: BTreeMap<Ticket, (Conv, Asked)>,
+    pub(crate) asked: BTreeMap<Ticket, (ConversationId, Asked)>,
     /// In which conversation each line is that is on its way.
-    pub(crate) saying: BTreeMap<Ticket, Conv>,
+    pub(crate) saying: BTreeMap<Ticket, ConversationId>,
     /// Those whose conversation is closed by now: its name, a colon, and the text.
     pub(crate) left_behind: Vec<(Ticket, String)>,
     /// Messages that had no answer when the session ended.
@@ -197,7 +177,7 @@ impl View {
             homeless: String::new(),
             early: Vec::new(),
             called_before: String::new(),
-            sees: Sees::Somebody,
+            sees: Visibility::Visible,
             following: Following::Asked,
             follow: Ticket::default(),
             awaited: BTreeSet::new(),
@@ -209,7 +189,7 @@ impl View {
             device: "a chat window".to_owned(),
             away: None,
             is_seen_away: false,
-            affairs: Affairs::default(),
+            affairs: AccountState::default(),
             link: None,
             asked: BTreeMap::new(),
             saying: BTreeMap::new(),
@@ -234,12 +214,12 @@ impl View {
 
     /// Tells the person an answer that only his face knows.
     pub fn answer(&mut self, text: String) {
-        self.tell_front(Kind::Answer, text);
+        self.tell_front(EntryKind::Info, text);
     }
 
     /// Tells the person that something went wrong in his face.
     pub fn trouble(&mut self, text: String) {
-        self.tell_front(Kind::Trouble, text);
+        self.tell_front(EntryKind::Error, text);
     }
 
     /// The client machine, to ask it things.
@@ -249,13 +229,13 @@ impl View {
 
     /// The place of a line of the conversation in front among all others, and its author's id for it; `None` for notes
     /// of this program.
-    pub fn place(&self, line: LineId) -> Option<(Key, Option<Mid>)> {
+    pub fn place(&self, line: EntryId) -> Option<(Key, Option<Mid>)> {
         let entry = self.conversations.get(&self.front?)?.lines.get(line)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
     /// The lines on their way, each with its conversation and the ticket by which the client's events call it.
-    pub fn saying(&self) -> impl Iterator<Item = (Ticket, Conv)> {
+    pub fn saying(&self) -> impl Iterator<Item = (Ticket, ConversationId)> {
         self.saying.iter().map(|(ticket, conv)| (*ticket, *conv))
     }
 
@@ -280,12 +260,13 @@ impl View {
         self.now = now;
         match input {
             Input::Net(input) => self.client.handle(now, input),
-            Input::Act(act) => {
+            Input::Action(act) => {
                 // The text in the box is on the screen already, and what was seen changes little there.
-                self.changed |= !matches!(act, Act::Draft(_) | Act::Shown(_) | Act::Older);
+                self.changed |=
+                    !matches!(act, Action::SetDraft(_) | Action::MarkRead(_) | Action::LoadOlder);
                 self.act(act);
             }
-            Input::Sees(sees) => {
+            Input::Visibility(sees) => {
                 self.look_up(sees);
                 self.changed = true;
             }
@@ -338,9 +319,9 @@ impl View {
 
     // Shared by the modules below and beside this one.
 
-    pub(crate) const fn line_id(&mut self) -> LineId {
+    pub(crate) const fn line_id(&mut self) -> EntryId {
         self.last_line += 1;
-        LineId(self.last_line)
+        EntryId(self.last_line)
     }
 
     pub(crate) const fn ticket(&mut self) -> Ticket {
@@ -349,8 +330,8 @@ impl View {
     }
 
     /// The conversation. It is in the list from now on.
-    pub(crate) fn conversation(&mut self, conv: Conv, name: &str) -> &mut Conversation {
-        if let Conv::Person(account) = conv {
+    pub(crate) fn conversation(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
+        if let ConversationId::Person(account) = conv {
             self.taken_off.remove(&account);
         }
         if self.conversations.len() >= CONVERSATIONS_MAX && !self.conversations.contains_key(&conv)
@@ -373,14 +354,14 @@ impl View {
     }
 
     /// Asks something on behalf of a conversation.
-    pub(crate) fn ask(&mut self, conv: Conv, asked: Asked, ask: client::Ask) {
+    pub(crate) fn ask(&mut self, conv: ConversationId, asked: Asked, ask: client::Ask) {
         let ticket = self.ticket();
         self.asked.insert(ticket, (conv, asked));
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask }));
     }
 
     /// The same for what came after the first release.
-    pub(crate) fn ask_feature<F>(&mut self, conv: Conv, asked: Asked, feature: &F)
+    pub(crate) fn ask_feature<F>(&mut self, conv: ConversationId, asked: Asked, feature: &F)
     where
         F: chatty_core::chat::features::Feature,
     {
@@ -390,7 +371,7 @@ impl View {
     }
 
     /// Writes a note of this program into a conversation.
-    pub(crate) fn tell(&mut self, conv: Conv, kind: Kind, text: String) {
+    pub(crate) fn tell(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
         let entry = line::note(self.line_id(), kind, text, self.clock_ms());
         if let Some(conversation) = self.conversations.get_mut(&conv) {
             conversation.lines.note(entry);
@@ -398,7 +379,7 @@ impl View {
         self.changed = true;
     }
 
-    pub(crate) fn tell_front(&mut self, kind: Kind, text: String) {
+    pub(crate) fn tell_front(&mut self, kind: EntryKind, text: String) {
         match self.front {
             Some(front) => self.tell(front, kind, text),
             None if self.early.len() < EARLY_MAX => self.early.push((kind, text)),

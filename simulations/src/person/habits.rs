@@ -12,7 +12,7 @@ use chatty_core::id::RoomId;
 use chatty_core::rng::Rng;
 use chatty_core::session::{Level, Line, RoomOpened};
 use chatty_core::time::Key;
-use chatty_view::{Act, Conv, Input, Look, Sees};
+use chatty_view::{Action, ConversationId, Input, Viewport, Visibility};
 
 use super::{BUSY_ROOM, Loses, Person, Words, room_name};
 use crate::schedule::Does;
@@ -22,7 +22,7 @@ use crate::world::World;
 const AROUND_ONE_IN: u64 = 3;
 
 /// Shows the list and the box, but no line.
-pub(super) const NO_LINES: Look = Look { lines: 0, upto: None };
+pub(super) const NO_LINES: Viewport = Viewport::new(0, None);
 
 /// What a person knows of its face, to compare with what that shows.
 #[derive(Debug, Default)]
@@ -30,9 +30,9 @@ pub(super) struct Habits {
     /// Feeds what it does, together with the moment.
     luck: u64,
     /// What it typed and did not say, by conversation.
-    pub(super) drafts: BTreeMap<Conv, String>,
+    pub(super) drafts: BTreeMap<ConversationId, String>,
     /// What the face last wanted kept, and the drafts at that time.
-    kept: (Vec<u8>, BTreeMap<Conv, String>),
+    kept: (Vec<u8>, BTreeMap<ConversationId, String>),
     /// All that was typed and never said, by all its faces.
     pub(super) unsaid: BTreeSet<String>,
     /// The rooms in which its face begins.
@@ -99,9 +99,9 @@ impl Habits {
 
 impl Person {
     /// The conversation in front. `None` if somebody is being looked for, too: what is typed is for him then.
-    fn front(&self) -> Option<Conv> {
-        let front = self.face.view()?.show(&NO_LINES).front?;
-        (!front.is_typed_ahead).then_some(front.conv)
+    fn front(&self) -> Option<ConversationId> {
+        let front = self.face.view()?.snapshot(&NO_LINES).active?;
+        (!front.is_draft_pending).then_some(front.id)
     }
 
     /// The ticket of a line that its face has begun to say, and that is not noted yet.
@@ -118,7 +118,7 @@ impl World {
             return Ok(());
         }
         self.people[p].habits.begins_in.insert(RoomId::public(&room));
-        self.see(p, Input::Act(Act::Find(room)))
+        self.see(p, Input::Action(Action::OpenByName(room)))
     }
 
     /// Lets a person do something with its face, if it has one. Returns whether that was the act itself.
@@ -126,7 +126,8 @@ impl World {
         let person = &self.people[p];
         let Some(view) = person.face.view() else { return Ok(false) };
         let mut rng = Rng::new(person.habits.luck ^ self.time.as_micros());
-        let list: Vec<Conv> = view.show(&NO_LINES).list.iter().map(|entry| entry.conv).collect();
+        let list: Vec<ConversationId> =
+            view.snapshot(&NO_LINES).conversations.iter().map(|entry| entry.id).collect();
         if let Some((conv, length)) = self.said_by_hand(does)
             && list.contains(&conv)
             && !rng.one_in(3)
@@ -142,8 +143,8 @@ impl World {
 
     /// Where somebody should say something, and how long it is. People only wait until it is stored; if an act asks for
     /// more, a program does it.
-    fn said_by_hand(&self, does: &Does) -> Option<(Conv, usize)> {
-        let room = |name: &str| Conv::Room(RoomId::public(name));
+    fn said_by_hand(&self, does: &Does) -> Option<(ConversationId, usize)> {
+        let room = |name: &str| ConversationId::Room(RoomId::public(name));
         match does {
             Does::Says { room: nth, level: Level::Stored, length } => {
                 Some((room(&room_name(*nth)), *length))
@@ -151,7 +152,7 @@ impl World {
             Does::Calls { level: Level::Stored, length } => Some((room(BUSY_ROOM), *length)),
             Does::Tells { client, level: Level::Stored, length } => {
                 let account = self.people.get(*client)?.account()?;
-                Some((Conv::Person(account), *length))
+                Some((ConversationId::Person(account), *length))
             }
             _ => None,
         }
@@ -162,7 +163,7 @@ impl World {
     fn says_by_hand(
         &mut self,
         p: usize,
-        conv: Conv,
+        conv: ConversationId,
         length: usize,
         rng: &mut Rng,
     ) -> Result<(), String> {
@@ -187,19 +188,25 @@ impl World {
     }
 
     /// A person goes to a conversation, types a text and says it. That is noted before anything that follows from it.
-    fn types(&mut self, p: usize, conv: Conv, text: &str, words: Words) -> Result<(), String> {
-        self.see(p, Input::Act(Act::Go(conv)))?;
+    fn types(
+        &mut self,
+        p: usize,
+        conv: ConversationId,
+        text: &str,
+        words: Words,
+    ) -> Result<(), String> {
+        self.see(p, Input::Action(Action::Open(conv)))?;
         if self.people[p].front() != Some(conv) {
             return Ok(()); // not in the list of this device
         }
-        self.see(p, Input::Act(Act::Draft(text.to_owned())))?;
+        self.see(p, Input::Action(Action::SetDraft(text.to_owned())))?;
         let (now, person) = (self.time, &mut self.people[p]);
-        person.face.act(now, Input::Act(Act::Enter));
+        person.face.act(now, Input::Action(Action::Submit));
         match person.just_said() {
             Some(ticket) => {
                 let room = match conv {
-                    Conv::Room(room) => Some(room),
-                    Conv::Person(_) => None,
+                    ConversationId::Room(room) => Some(room),
+                    ConversationId::Person(_) => None,
                 };
                 person.habits.drafts.remove(&conv);
                 person.habits.said += 1;
@@ -218,24 +225,29 @@ impl World {
     }
 
     /// A person may leave a text half typed, goes to another conversation, and looks at it.
-    fn looks_around(&mut self, p: usize, list: &[Conv], rng: &mut Rng) -> Result<(), String> {
-        let sees = if rng.one_in(4) { Sees::Nobody } else { Sees::Somebody };
-        self.see(p, Input::Sees(sees))?;
+    fn looks_around(
+        &mut self,
+        p: usize,
+        list: &[ConversationId],
+        rng: &mut Rng,
+    ) -> Result<(), String> {
+        let sees = if rng.one_in(4) { Visibility::Hidden } else { Visibility::Visible };
+        self.see(p, Input::Visibility(sees))?;
         match rng.below(8) {
             0..3 => self.types_half(p)?,
             3 => {
                 let somebody = format!("@person{}", rng.below(self.people.len() as u64));
                 let name = if rng.one_in(2) { BUSY_ROOM.to_owned() } else { somebody };
-                return self.see(p, Input::Act(Act::Find(name)));
+                return self.see(p, Input::Action(Action::OpenByName(name)));
             }
             _ => {}
         }
         if let Some(conv) = list.get(rng.below(list.len() as u64) as usize) {
-            self.see(p, Input::Act(Act::Go(*conv)))?;
+            self.see(p, Input::Action(Action::Open(*conv)))?;
         }
         self.people[p].habits.looks += 1;
         match self.look(p)? {
-            Some(last) if rng.one_in(2) => self.see(p, Input::Act(Act::Shown(last))),
+            Some(last) if rng.one_in(2) => self.see(p, Input::Action(Action::MarkRead(last))),
             _ => Ok(()),
         }
     }
@@ -246,7 +258,7 @@ impl World {
         let text = format!("{p}-{}-half", person.ticket().0);
         person.habits.unsaid.insert(text.clone());
         person.habits.drafts.insert(front, text.clone());
-        self.see(p, Input::Act(Act::Draft(text)))
+        self.see(p, Input::Action(Action::SetDraft(text)))
     }
 
     /// A person does something with its face.

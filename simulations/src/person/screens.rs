@@ -13,8 +13,10 @@ use chatty_core::id::{Mid, RoomId};
 use chatty_core::session::Request;
 use chatty_core::store::register::{Register, RegisterKey};
 use chatty_core::time::Key;
-use chatty_view::text::plain_of;
-use chatty_view::{Act, Conv, Front, Input, Kind, Line, LineId, Look, Output, Sees, State, View};
+use chatty_view::{
+    Action, ActiveConversation, ConversationId, DeliveryState, EntryId, EntryKind, Input, Output,
+    TimelineEntry, View, Viewport, Visibility,
+};
 
 use super::Person;
 use super::habits::NO_LINES;
@@ -22,9 +24,9 @@ use super::promises::text_of;
 use crate::world::World;
 
 /// What somebody sees at a short look.
-const GLANCE: Look = Look { lines: 8, upto: None };
+const GLANCE: Viewport = Viewport::new(8, None);
 /// How many of the last lines are compared in the end.
-const LAST: Look = Look { lines: 50, upto: None };
+const LAST: Viewport = Viewport::new(50, None);
 
 /// The lines of a screen that have a place on the servers.
 #[derive(Default)]
@@ -53,32 +55,32 @@ fn opens_a_room(output: &Output) -> bool {
 }
 
 /// Of each conversation its name, what is unread, and what calls.
-type Counts = BTreeMap<Conv, (String, (u8, u8))>;
+type Counts = BTreeMap<ConversationId, (String, (u8, u8))>;
 
 impl World {
     /// A person looks at what is in front of it. Gives the last line there.
-    pub(super) fn look(&self, p: usize) -> Result<Option<LineId>, String> {
+    pub(super) fn look(&self, p: usize) -> Result<Option<EntryId>, String> {
         let Some(view) = self.people[p].face.view() else { return Ok(None) };
-        let Some(front) = view.show(&GLANCE).front else { return Ok(None) };
+        let Some(front) = view.snapshot(&GLANCE).active else { return Ok(None) };
         self.sight_of(p, view, &front)?;
-        Ok(front.lines.last().map(|line| line.id))
+        Ok(front.entries.last().map(|line| line.id))
     }
 
     /// Lines stand in the order of their places, each once, and were said there. The box has what was typed there, and
     /// nothing that was typed elsewhere.
-    fn sight_of(&self, p: usize, view: &View, front: &Front) -> Result<Sight, String> {
-        let (person, room) = (&self.people[p], self.room_of(p, front.conv));
-        let wrong = |line: &Line, what: &str| {
-            Err(format!("person{p} sees {:?} {what} {}", plain_of(&line.text), front.name))
+    fn sight_of(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<Sight, String> {
+        let (person, room) = (&self.people[p], self.room_of(p, front.id));
+        let wrong = |line: &TimelineEntry, what: &str| {
+            Err(format!("person{p} sees {:?} {what} {}", line.plain_text(), front.name))
         };
         let (mut sight, mut last) = (Sight::default(), None);
-        for line in &front.lines {
+        for line in &front.entries {
             let Some((key, mid)) = view.place(line.id) else { continue };
             if last.replace(key).is_some_and(|last| last >= key) {
                 return wrong(line, "below a line that comes after it in");
             }
             sight.first.get_or_insert(key);
-            let (Some(who), Some(mid)) = (&line.who, mid) else { continue };
+            let (Some(who), Some(mid)) = (&line.author, mid) else { continue };
             let identity = Identity { room, account: who.account, mid };
             if !sight.messages.insert(identity) {
                 return wrong(line, "twice in");
@@ -88,8 +90,8 @@ impl World {
                 return wrong(line, "that was never said in");
             }
         }
-        let typed = person.habits.drafts.get(&front.conv).map_or("", String::as_str);
-        if front.draft != typed && !front.is_typed_ahead {
+        let typed = person.habits.drafts.get(&front.id).map_or("", String::as_str);
+        if front.draft != typed && !front.is_draft_pending {
             return Err(format!(
                 "person{p} finds {:?} in the box of {}, and left {typed:?} there",
                 front.draft, front.name
@@ -108,17 +110,17 @@ impl World {
         for (p, person) in self.people.iter().enumerate() {
             let Some(view) = person.face.view().filter(|_| person.running) else { continue };
             let mut view = view.clone();
-            let list = view.show(&NO_LINES).list;
-            let is_listed = |conv: &Conv| list.iter().any(|entry| entry.conv == *conv);
+            let list = view.snapshot(&NO_LINES).conversations;
+            let is_listed = |conv: &ConversationId| list.iter().any(|entry| entry.id == *conv);
             if let Some((_, draft)) = person.habits.drafts.iter().find(|(conv, _)| !is_listed(conv))
             {
                 return Err(format!("person{p} typed {draft:?} where there is nothing any more"));
             }
             for entry in &list {
-                view.handle(self.time, Input::Act(Act::Go(entry.conv)));
+                view.handle(self.time, Input::Action(Action::Open(entry.id)));
                 let outputs = std::iter::from_fn(|| view.poll_output());
                 let is_opened_now = outputs.filter(opens_a_room).count() > 0;
-                let Some(front) = view.show(&LAST).front else { continue };
+                let Some(front) = view.snapshot(&LAST).active else { continue };
                 let sight = self.sight_of(p, &view, &front)?;
                 // Somebody who was put out of a room and is in it again finds it in his list. Its lines come when he
                 // goes there.
@@ -133,8 +135,13 @@ impl World {
     }
 
     /// A room shows all that was told of it since it was opened, as far down as its first line.
-    fn check_told(&self, p: usize, front: &Front, sight: &Sight) -> Result<(), String> {
-        let Conv::Room(room) = front.conv else { return Ok(()) };
+    fn check_told(
+        &self,
+        p: usize,
+        front: &ActiveConversation,
+        sight: &Sight,
+    ) -> Result<(), String> {
+        let ConversationId::Room(room) = front.id else { return Ok(()) };
         let told = self.people[p].habits.told.get(&room).into_iter().flatten();
         let is_due = |key: &Key| sight.first.is_none_or(|first| first < *key);
         let is_missing =
@@ -150,14 +157,16 @@ impl World {
     }
 
     /// If nobody has set the topic since, somebody who sees the line that set it sees that topic above the lines.
-    fn check_topic(&self, p: usize, view: &View, front: &Front) -> Result<(), String> {
+    fn check_topic(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<(), String> {
         // Somebody who is out of a room is told nothing of it.
-        let (Conv::Room(room), None) = (front.conv, &front.silence) else { return Ok(()) };
+        let (ConversationId::Room(room), None) = (front.id, &front.read_only_reason) else {
+            return Ok(());
+        };
         let disk = &self.servers[0].disk;
         let register = disk.registers().get(&RegisterKey::Topic(room));
         let Some(Register::Topic { key: set_at, text }) = register else { return Ok(()) };
         let set_at = *set_at;
-        let happened = front.lines.iter().filter(|line| line.kind == Kind::Happened);
+        let happened = front.entries.iter().filter(|line| line.kind == EntryKind::Event);
         let happened: BTreeSet<Key> =
             happened.filter_map(|line| Some(view.place(line.id)?.0)).collect();
         // A topic that was only on a disk that lost it is set on no server.
@@ -177,13 +186,18 @@ impl World {
     }
 
     /// Nothing is on its way any more: lines that were said are safe, and all others are marked.
-    fn check_states(&self, p: usize, view: &View, front: &Front) -> Result<(), String> {
-        let (person, room) = (&self.people[p], self.room_of(p, front.conv));
-        for line in front.lines.iter().filter(|line| line.state != State::Safe) {
-            let text = plain_of(&line.text);
+    fn check_states(
+        &self,
+        p: usize,
+        view: &View,
+        front: &ActiveConversation,
+    ) -> Result<(), String> {
+        let (person, room) = (&self.people[p], self.room_of(p, front.id));
+        for line in front.entries.iter().filter(|line| line.delivery != DeliveryState::Replicated) {
+            let text = line.plain_text();
             let was_refused = person.was_refused(&text);
-            let is_right = match (&line.state, view.place(line.id)) {
-                (State::Refused(_) | State::Doubtful(_), _) => was_refused,
+            let is_right = match (&line.delivery, view.place(line.id)) {
+                (DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_), _) => was_refused,
                 // It was there and then refused, or its room no longer keeps it: nobody tells of it any more.
                 (_, Some((_, mid))) => {
                     was_refused || mid.is_some_and(|mid| self.is_let_go(room, mid))
@@ -193,7 +207,7 @@ impl World {
             if !is_right {
                 return Err(format!(
                     "person{p} sees {text:?} in {} as {:?} when all that was said is settled",
-                    front.name, line.state
+                    front.name, line.delivery
                 ));
             }
         }
@@ -247,16 +261,16 @@ impl World {
         let person = &self.people[p];
         let mut view = person.face.view().filter(|_| person.habits.is_followed)?.clone();
         // Nothing is new where somebody looks.
-        view.handle(self.time, Input::Sees(Sees::Nobody));
-        let list = view.show(&NO_LINES).list.into_iter();
-        Some(list.map(|entry| (entry.conv, (entry.name, (entry.unread, entry.calls)))).collect())
+        view.handle(self.time, Input::Visibility(Visibility::Hidden));
+        let list = view.snapshot(&NO_LINES).conversations.into_iter();
+        Some(list.map(|entry| (entry.id, (entry.name, (entry.unread, entry.mentions)))).collect())
     }
 
     /// The room under which a conversation of a person is kept.
-    fn room_of(&self, p: usize, conv: Conv) -> RoomId {
+    fn room_of(&self, p: usize, conv: ConversationId) -> RoomId {
         match conv {
-            Conv::Room(room) => room,
-            Conv::Person(other) => {
+            ConversationId::Room(room) => room,
+            ConversationId::Person(other) => {
                 RoomId::direct(self.people[p].account().unwrap_or_default(), other)
             }
         }

@@ -1,8 +1,6 @@
 //! The people of a room: who is here, who is away and since when, and who may put others out.
 
-use chatty_core::chat::features::people::{Person, State};
-use chatty_core::event::Rank;
-use chatty_view::Crowd;
+use chatty_view::{Member, MemberList, Presence, Role};
 use ratatui::layout::Rect;
 
 use super::draw::sheet::Sheet;
@@ -13,17 +11,17 @@ use super::wrap::columns;
 const MINUTE_MS: u64 = 60_000;
 
 /// Draws as many of them as there are rows for, and how many more there are.
-pub fn draw(sheet: &mut Sheet<'_>, area: Rect, crowd: &Crowd, me: &str, clock_ms: u64) {
+pub fn draw(sheet: &mut Sheet<'_>, area: Rect, crowd: &MemberList, me: &str, clock_ms: u64) {
     let soft = sheet.theme.soft;
     let (mut y, mut above) = (area.y, None);
     for (at, person) in crowd.people.iter().enumerate() {
-        let part = if person.state == State::Here { "here" } else { "away" };
+        let part = if person.presence == Presence::Online { "here" } else { "away" };
         let heading = match above {
             Some(above) if above == part => 0,
             Some(_) => 2,
             None => 1,
         };
-        let others = crowd.count.saturating_sub(u32::try_from(at).unwrap_or(u32::MAX));
+        let others = crowd.total.saturating_sub(u32::try_from(at).unwrap_or(u32::MAX));
         let more = u16::from(others > 1);
         if y + heading + 1 + more > area.bottom() {
             sheet.text(area.x, y, area.width, &format!("and {others} more"), soft);
@@ -38,21 +36,25 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, crowd: &Crowd, me: &str, clock_ms
         y += 1;
     }
     let told = u32::try_from(crowd.people.len()).unwrap_or(u32::MAX);
-    if crowd.count > told && y < area.bottom() {
-        sheet.text(area.x, y, area.width, &format!("and {} more", crowd.count - told), soft);
+    if crowd.total > told && y < area.bottom() {
+        sheet.text(area.x, y, area.width, &format!("and {} more", crowd.total - told), soft);
     }
 }
 
-fn draw_person(sheet: &mut Sheet<'_>, row: Rect, person: &Person, me: &str, clock_ms: u64) {
+fn draw_person(sheet: &mut Sheet<'_>, row: Rect, person: &Member, me: &str, clock_ms: u64) {
     let theme = sheet.theme;
-    let (style, note) = match person.state {
-        State::Here if person.nick == me => (theme.name(&person.nick), "you".to_owned()),
-        State::Here if person.rank != Rank::Member => (theme.name(&person.nick), "op".to_owned()),
-        State::Here => (theme.name(&person.nick), String::new()),
-        State::Away { since_ms, .. } | State::Gone { since_ms } if since_ms > 0 && clock_ms > 0 => {
+    let (style, note) = match person.presence {
+        Presence::Online if person.nick == me => (theme.name(&person.nick), "you".to_owned()),
+        Presence::Online if person.role != Role::Member => {
+            (theme.name(&person.nick), "op".to_owned())
+        }
+        Presence::Online => (theme.name(&person.nick), String::new()),
+        Presence::Away { since_ms, .. } | Presence::Offline { since_ms }
+            if since_ms > 0 && clock_ms > 0 =>
+        {
             (theme.soft, lasting(clock_ms.saturating_sub(since_ms).max(MINUTE_MS)))
         }
-        State::Away { .. } | State::Gone { .. } => (theme.soft, String::new()),
+        _ => (theme.soft, String::new()),
     };
     sheet.drawn.hits.push((row, Hit::Person(person.account)));
     let taken = if note.is_empty() { 0 } else { columns(&note) + 1 };

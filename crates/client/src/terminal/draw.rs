@@ -8,7 +8,7 @@ pub mod sheet;
 #[cfg(test)]
 mod tests;
 
-use chatty_view::{Conv, Screen, Standing};
+use chatty_view::{ConnectionState, ConversationId, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -31,7 +31,7 @@ const AIR_FROM: u16 = 12;
 pub fn draw(
     area: Rect,
     buffer: &mut Buffer,
-    screen: &Screen,
+    screen: &Snapshot,
     own: &Own<'_>,
     theme: &Theme,
 ) -> Drawn {
@@ -56,7 +56,7 @@ pub fn draw(
 }
 
 /// The columns that a text in the box can take. One more is for a cursor behind a full row.
-pub fn box_width(area: Rect, screen: &Screen, sides: Sides) -> u16 {
+pub fn box_width(area: Rect, screen: &Snapshot, sides: Sides) -> u16 {
     Columns::of(area, screen, sides).middle.width.saturating_sub(2).max(1)
 }
 
@@ -71,8 +71,9 @@ struct Columns {
 }
 
 impl Columns {
-    fn of(area: Rect, screen: &Screen, sides: Sides) -> Self {
-        let is_room = matches!(&screen.front, Some(front) if matches!(front.conv, Conv::Room(_)));
+    fn of(area: Rect, screen: &Snapshot, sides: Sides) -> Self {
+        let is_room =
+            matches!(&screen.active, Some(front) if matches!(front.id, ConversationId::Room(_)));
         let shows = |from: u16| sides == Sides::Shown && area.width >= from;
         let list = if shows(LIST_FROM) { (area.width / 4).clamp(16, 28) } else { 0 };
         let crowd = if is_room && shows(CROWD_FROM) { (area.width / 9).clamp(12, 20) } else { 0 };
@@ -100,7 +101,7 @@ fn draw_sides(
     area: Rect,
     columns: &Columns,
     help: u16,
-    screen: &Screen,
+    screen: &Snapshot,
     list_from: Option<usize>,
 ) {
     if columns.list > 0 {
@@ -108,16 +109,16 @@ fn draw_sides(
         let width = columns.list;
         head::draw_cluster(sheet, Rect::new(area.x + 1, area.y, width - 2, 1), screen);
         let list = Rect::new(area.x, area.y + 1, width, rows - 1);
-        list::draw(sheet, list, &screen.list, list_from);
+        list::draw(sheet, list, &screen.conversations, list_from);
         sheet.wall(area.x + width, area.y, rows);
     }
     if columns.crowd > 0
-        && let Some(front) = &screen.front
+        && let Some(front) = &screen.active
     {
         let x = area.right() - columns.beside_crowd();
         sheet.wall(x, area.y, area.height);
         let people = Rect::new(x + 2, area.y, columns.crowd, area.height);
-        crowd::draw(sheet, people, &front.crowd, &screen.me, screen.clock_ms);
+        crowd::draw(sheet, people, &front.members, &screen.me, screen.clock_ms);
     }
 }
 
@@ -127,14 +128,14 @@ fn draw_middle(
     area: Rect,
     help: u16,
     list: head::List,
-    screen: &Screen,
+    screen: &Snapshot,
     own: &Own<'_>,
 ) {
     let row = |y: u16| Rect { y, height: 1, ..area };
-    let front = screen.front.as_ref();
-    match (front, &screen.standing) {
+    let front = screen.active.as_ref();
+    match (front, &screen.connection) {
         (Some(front), _) => head::draw_front(sheet, row(area.y), screen, front, list),
-        (None, Standing::Connecting { .. }) => {
+        (None, ConnectionState::Connecting { .. }) => {
             sheet.text(area.x, area.y, area.width, "Looking for a server", sheet.theme.soft);
         }
         (None, _) => {}

@@ -1,7 +1,6 @@
 //! The last rows: the box, and the keys that matter for what is in front.
 
-use chatty_core::chat::features::people::{Person, State as Where};
-use chatty_view::{Front, Screen, State};
+use chatty_view::{ActiveConversation, DeliveryState, Member, Presence, Snapshot};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
@@ -22,7 +21,12 @@ pub fn rows(boxed: &Boxed, height: u16) -> u16 {
 }
 
 /// Draws the box. When it has more rows than are seen, the cursor's stands in the middle.
-pub fn draw_box(sheet: &mut Sheet<'_>, area: Rect, front: Option<&Front>, boxed: &Boxed) {
+pub fn draw_box(
+    sheet: &mut Sheet<'_>,
+    area: Rect,
+    front: Option<&ActiveConversation>,
+    boxed: &Boxed,
+) {
     let theme = sheet.theme;
     let (column, row) = boxed.cursor;
     let written = u16::try_from(boxed.rows.len()).unwrap_or(u16::MAX);
@@ -33,7 +37,7 @@ pub fn draw_box(sheet: &mut Sheet<'_>, area: Rect, front: Option<&Front>, boxed:
     }
     if written <= 1 && boxed.rows.iter().all(String::is_empty) {
         let hint = match front {
-            Some(Front { silence: Some(why), .. }) => why.clone(),
+            Some(ActiveConversation { read_only_reason: Some(why), .. }) => why.clone(),
             Some(front) => format!("Say something in {}", front.name),
             None => "/join and a name brings you into a room".to_owned(),
         };
@@ -56,7 +60,7 @@ pub fn draw_newer(sheet: &mut Sheet<'_>, row: Rect, newer: usize) {
 }
 
 /// Draws as many of the keys as fit, the most useful first.
-pub fn draw_help(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen, own: &Own<'_>) {
+pub fn draw_help(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot, own: &Own<'_>) {
     let mut line = String::new();
     for key in keys(screen, own, sheet.drawn.new) {
         let gap = if line.is_empty() { "" } else { GAP };
@@ -68,7 +72,7 @@ pub fn draw_help(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen, own: &Own<'_
     sheet.text(row.x, row.y, row.width, &line, sheet.theme.soft);
 }
 
-fn keys(screen: &Screen, own: &Own<'_>, new: New) -> Vec<&'static str> {
+fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
     if own.leaving == Leaving::Asked {
         return vec!["Ctrl-C again: leave", "any other key: stay"];
     }
@@ -78,19 +82,21 @@ fn keys(screen: &Screen, own: &Own<'_>, new: New) -> Vec<&'static str> {
     if own.sides == Sides::Away {
         return vec!["Select with the mouse", "Esc back"];
     }
-    let front = screen.front.as_ref();
+    let front = screen.active.as_ref();
     if let Focus::Line(id) = own.focus {
-        let line = front.and_then(|front| front.lines.iter().find(|line| line.id == id));
-        return match line.map(|line| &line.state) {
-            Some(State::Refused(_) | State::Doubtful(_)) => {
+        let line = front.and_then(|front| front.entries.iter().find(|line| line.id == id));
+        return match line.map(|line| &line.delivery) {
+            Some(DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_)) => {
                 vec!["Enter say it again", "Del take it away", "Esc back"]
             }
             _ => vec!["Up, Down choose", "Esc back"],
         };
     }
     let is_back = own.lift > 0 || front.is_some_and(|front| front.newer > 0);
-    let has_news =
-        screen.list.iter().any(|entry| !entry.is_front && (entry.unread > 0 || entry.calls > 0));
+    let has_news = screen
+        .conversations
+        .iter()
+        .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
     let mut keys = vec!["Ctrl-K jump"];
     if front.is_some_and(|front| is_away(front, &screen.me)) {
         // Whoever has forgotten it would stay away for ever.
@@ -110,8 +116,8 @@ fn keys(screen: &Screen, own: &Own<'_>, new: New) -> Vec<&'static str> {
 }
 
 /// Whether I am away by my own word, as everybody in the room sees it.
-fn is_away(front: &Front, me: &str) -> bool {
-    let is_me = |person: &&Person| person.nick == me;
-    let found = front.crowd.people.iter().find(is_me);
-    found.is_some_and(|person| matches!(person.state, Where::Away { .. }))
+fn is_away(front: &ActiveConversation, me: &str) -> bool {
+    let is_me = |person: &&Member| person.nick == me;
+    let found = front.members.people.iter().find(is_me);
+    found.is_some_and(|person| matches!(person.presence, Presence::Away { .. }))
 }

@@ -1,7 +1,7 @@
 //! The first rows: where one is, what it is about, and the cluster. Its servers are signs: filled while they live,
 //! ringed where I am, hollow when they are gone.
 
-use chatty_view::{Front, Screen, ServerSeen, Standing};
+use chatty_view::{ActiveConversation, ConnectionState, ServerStatus, Snapshot};
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
@@ -16,10 +16,10 @@ use crate::out::count;
 const PATIENCE_MS: u64 = 2000;
 
 /// Draws who I am, my server, and the cluster: as much of it as fits.
-pub fn draw_cluster(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen) {
+pub fn draw_cluster(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot) {
     let theme = sheet.theme;
     let mut signs = signs(&screen.servers, theme);
-    if let Some(mine) = screen.servers.iter().find(|server| server.is_mine) {
+    if let Some(mine) = screen.servers.iter().find(|server| server.is_current) {
         signs.insert(0, Piece::new(format!("{} ", mine.name), theme.soft));
     }
     let taken = row_columns(&signs);
@@ -32,16 +32,16 @@ pub fn draw_cluster(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen) {
 }
 
 /// A sign for each server, mine first, beside its name. So many that they would fill the row are counted.
-fn signs(servers: &[ServerSeen], theme: &Theme) -> Row<'static> {
+fn signs(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
     const SIGNS_MAX: usize = 7;
     if servers.len() > SIGNS_MAX {
         let up = servers.iter().filter(|server| server.is_up).count();
         return vec![Piece::new(format!("● {up} of {}", servers.len()), theme.accent)];
     }
-    let (mine, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_mine);
-    let sign = |server: &ServerSeen| match server {
-        ServerSeen { is_mine: true, .. } => ("◉", theme.accent),
-        ServerSeen { is_up: true, .. } => ("●", theme.accent),
+    let (mine, others): (Vec<_>, Vec<_>) = servers.iter().partition(|server| server.is_current);
+    let sign = |server: &ServerStatus| match server {
+        ServerStatus { is_current: true, .. } => ("◉", theme.accent),
+        ServerStatus { is_up: true, .. } => ("●", theme.accent),
         _ => ("○", theme.call),
     };
     let mut row = Vec::new();
@@ -65,10 +65,16 @@ pub enum List {
 }
 
 /// Draws the name and topic of the conversation in front, and at the right what there is to know.
-pub fn draw_front(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen, front: &Front, list: List) {
+pub fn draw_front(
+    sheet: &mut Sheet<'_>,
+    row: Rect,
+    screen: &Snapshot,
+    front: &ActiveConversation,
+    list: List,
+) {
     let theme = sheet.theme;
     let mut notes: Vec<Row<'_>> = Vec::new();
-    if front.is_closed && list == List::Seen {
+    if front.is_private && list == List::Seen {
         notes.push(vec![Piece::new("by invitation", theme.soft)]);
     }
     if front.pins > 0 {
@@ -76,8 +82,8 @@ pub fn draw_front(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen, front: &Fro
         notes.push(vec![Piece::new(pins, theme.accent)]);
     }
     if list == List::Hidden {
-        let others = screen.list.iter().filter(|entry| !entry.is_front);
-        let calls: u32 = others.map(|entry| u32::from(entry.calls)).sum();
+        let others = screen.conversations.iter().filter(|entry| !entry.is_active);
+        let calls: u32 = others.map(|entry| u32::from(entry.mentions)).sum();
         if calls > 0 {
             notes.push(vec![Piece::new(format!("@{calls}"), theme.call)]);
         }
@@ -97,7 +103,7 @@ pub fn draw_front(sheet: &mut Sheet<'_>, row: Rect, screen: &Screen, front: &Fro
     let room = end.saturating_sub(row.x);
     let name = theme.news.patch(theme.accent);
     let mut taken = sheet.text(row.x, row.y, room, &front.name, name) + 1;
-    if front.is_closed {
+    if front.is_private {
         let left = room.saturating_sub(taken);
         taken += sheet.text(row.x + taken, row.y, left, CLOSED, theme.soft) + 1;
     }
@@ -113,9 +119,11 @@ pub fn draw_new_above(sheet: &mut Sheet<'_>, row: Rect) {
 }
 
 /// What there is to say while no server answers: since when, what is tried, and why it fails.
-pub fn trouble(screen: &Screen, theme: &Theme, width: u16) -> Vec<Row<'static>> {
-    let told = match &screen.standing {
-        Standing::Connecting { for_ms, why } if *for_ms >= PATIENCE_MS => {
+pub fn trouble(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
+    let told = match &screen.connection {
+        ConnectionState::Connecting { elapsed_ms: for_ms, errors: why }
+            if *for_ms >= PATIENCE_MS =>
+        {
             let since =
                 format!("No server has answered for {}. What you say waits.", lasting(*for_ms));
             let mut told = vec![Piece::new(since, theme.news)];
@@ -127,10 +135,10 @@ pub fn trouble(screen: &Screen, theme: &Theme, width: u16) -> Vec<Row<'static>> 
             told.extend(why.iter().map(|why| Piece::new(why.clone(), theme.soft)));
             told
         }
-        Standing::Ended(why) if !why.is_empty() => {
+        ConnectionState::Closed(why) if !why.is_empty() => {
             vec![Piece::new(format!("This session is over: {why}"), theme.call)]
         }
-        Standing::Attached | Standing::Connecting { .. } | Standing::Ended(_) => Vec::new(),
+        _ => Vec::new(),
     };
     told.iter().flat_map(|piece| wrap(std::slice::from_ref(piece), width)).collect()
 }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use chatty_core::event::Rank;
 use chatty_view::grammar::{Said, parse};
-use chatty_view::{Act, Conv, Screen, Sees};
+use chatty_view::{Action, ConversationId, Snapshot, Visibility};
 use crossterm::event::{Event, KeyCode, KeyEvent};
 
 use super::clear::Cleared;
@@ -66,19 +66,19 @@ impl Session {
     }
 
     /// What the person wants by it.
-    fn meant(&mut self, event: Event, screen: &Screen) -> Vec<Do> {
+    fn meant(&mut self, event: Event, screen: &Snapshot) -> Vec<Do> {
         let open = match self.sides {
             _ if self.jump.is_some() => Open::Jump,
             Sides::Away => Open::Lines,
             Sides::Shown => Open::Nothing,
         };
-        let seen = Seen { list: &screen.list, open };
+        let seen = Seen { list: &screen.conversations, open };
         match event {
             Event::Key(key) => {
                 if let Focus::Line(line) = self.focus
                     && key.is_press()
                 {
-                    let lines = self.look(self.drawn.fits.into()).front.map(|front| front.lines);
+                    let lines = self.look(self.drawn.fits.into()).active.map(|front| front.entries);
                     let picked = pick::on_key(key, &lines.unwrap_or_default(), line);
                     self.focus = picked.as_ref().map_or(Focus::Box, |(focus, _)| *focus);
                     if let Some((_, act)) = picked {
@@ -97,39 +97,39 @@ impl Session {
     pub(super) fn attend(&mut self, focus: Option<notify::Focus>) {
         let Some(focus) = focus else { return };
         self.notifier.on_focus(focus);
-        self.face.sees(match focus {
-            notify::Focus::Here => Sees::Somebody,
-            notify::Focus::Elsewhere => Sees::Nobody,
+        self.view.set_visibility(match focus {
+            notify::Focus::Here => Visibility::Visible,
+            notify::Focus::Elsewhere => Visibility::Hidden,
         });
         // The view is told anew what is on the screen.
         self.seen = None;
     }
 
-    fn carry_out(&mut self, what: Do, screen: &Screen) -> Result<(), Trouble> {
+    fn carry_out(&mut self, what: Do, screen: &Snapshot) -> Result<(), Trouble> {
         match what {
-            Do::Act(Act::Quit) => self.say_goodbye(),
-            Do::Act(Act::Enter) if parse(self.face.draft()) == Said::Quit => {
-                self.face.act(Act::Draft(String::new()));
+            Do::Act(Action::Quit) => self.say_goodbye(),
+            Do::Act(Action::Submit) if parse(self.view.draft()) == Said::Quit => {
+                self.view.act(Action::SetDraft(String::new()));
                 self.say_goodbye();
             }
-            Do::Act(Act::Enter)
-                if let Some(help) = Help::asked(self.face.draft(), rank_in_front(screen)) =>
+            Do::Act(Action::Submit)
+                if let Some(help) = Help::asked(self.view.draft(), rank_in_front(screen)) =>
             {
-                self.face.act(Act::Draft(String::new()));
+                self.view.act(Action::SetDraft(String::new()));
                 self.help = Some(help);
             }
-            Do::Act(Act::Enter) if parse(self.face.draft()) == Said::Clear => {
-                self.face.act(Act::Enter);
+            Do::Act(Action::Submit) if parse(self.view.draft()) == Said::Clear => {
+                self.view.act(Action::Submit);
                 self.upto = None;
                 self.cleared = Cleared::of(&self.look(1));
             }
-            Do::Act(act) => self.face.act(act),
+            Do::Act(act) => self.view.act(act),
             Do::Complete(turn) => self.complete(turn),
             Do::Help => self.help = Some(Help::commands(rank_in_front(screen))),
             Do::Sides => self.turn_sides(screen)?,
             Do::Jump(key) => {
-                if let Some(act) = jump::on_key(&mut self.jump, key, &screen.list) {
-                    self.face.act(act);
+                if let Some(act) = jump::on_key(&mut self.jump, key, &screen.conversations) {
+                    self.view.act(act);
                 }
             }
             Do::Scroll(scroll) => self.scroll(scroll),
@@ -140,7 +140,7 @@ impl Session {
                     Scroll::Down(rows) => now + rows,
                     _ => now,
                 };
-                self.list_from = screen.front.as_ref().map(|front| (front.conv, from));
+                self.list_from = screen.active.as_ref().map(|front| (front.id, from));
             }
             Do::Redraw => self.draw_anew()?,
             Do::Suspend => {
@@ -148,11 +148,11 @@ impl Session {
             }
             Do::Open(link) => {
                 if let Err(advice) = links::open(&link) {
-                    self.face.answer(advice.to_owned());
+                    self.view.show_info(advice.to_owned());
                 }
             }
             Do::Pick(line) => {
-                let lines = self.look(self.drawn.fits.into()).front.map(|front| front.lines);
+                let lines = self.look(self.drawn.fits.into()).active.map(|front| front.entries);
                 self.focus = pick::clicked(&lines.unwrap_or_default(), line);
             }
             Do::Nothing => {}
@@ -167,7 +167,7 @@ impl Session {
 
     /// The box holds what is half said in the conversation in front. Tells whether that is another text than before.
     pub(super) fn take_draft(&mut self) -> bool {
-        let draft = self.face.draft();
+        let draft = self.view.draft();
         if draft == self.editor.text() {
             return false;
         }
@@ -178,18 +178,18 @@ impl Session {
 
     fn complete(&mut self, turn: Turn) {
         if self.editor.text().is_empty() {
-            let lines = self.look(self.drawn.fits.into()).front.map(|front| front.lines);
+            let lines = self.look(self.drawn.fits.into()).active.map(|front| front.entries);
             self.focus = pick::first(&lines.unwrap_or_default());
             return;
         }
-        let (last, face) = (self.completion.take(), &self.face);
-        self.completion = complete(last, turn, &mut self.editor, |before| face.complete(before));
+        let (last, view) = (self.completion.take(), &self.view);
+        self.completion = complete(last, turn, &mut self.editor, |before| view.complete(before));
         let text = self.editor.text().to_owned();
-        self.face.act(Act::Draft(text));
+        self.view.act(Action::SetDraft(text));
     }
 
     /// Shows the lines alone, and lets the terminal have the mouse; or takes both back.
-    fn turn_sides(&mut self, screen: &Screen) -> Result<(), Trouble> {
+    fn turn_sides(&mut self, screen: &Snapshot) -> Result<(), Trouble> {
         match self.sides {
             Sides::Shown => {
                 // New lines must not move what is being selected.
@@ -198,7 +198,7 @@ impl Session {
                 tell(tty::MOUSE_GOES)
             }
             Sides::Away => {
-                let is_newest = screen.front.as_ref().is_none_or(|front| front.newer == 0);
+                let is_newest = screen.active.as_ref().is_none_or(|front| front.newer == 0);
                 self.upto = self.upto.filter(|place| !is_newest || place.lift > 0);
                 self.sides = Sides::Shown;
                 tell(tty::MOUSE_COMES)
@@ -212,8 +212,9 @@ const fn is_enter(event: &Event) -> bool {
 }
 
 /// What one may do in the room in front; `None`: there is none.
-fn rank_in_front(screen: &Screen) -> Option<Rank> {
-    let front = screen.front.as_ref()?;
+fn rank_in_front(screen: &Snapshot) -> Option<Rank> {
+    let front = screen.active.as_ref()?;
     // Of an older server nobody knows: all of it is offered.
-    matches!(front.conv, Conv::Room(_)).then(|| front.rank.unwrap_or(Rank::Founder))
+    matches!(front.id, ConversationId::Room(_))
+        .then(|| front.role.map_or(Rank::Founder, Rank::from))
 }

@@ -1,6 +1,6 @@
 //! Ctrl-K: typed letters narrow all conversations down to the one that is meant.
 
-use chatty_view::{Act, Conv, Entry};
+use chatty_view::{Action, ConversationId, ConversationSummary};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::editor::{Edited, Editor};
@@ -51,14 +51,14 @@ pub struct Jump {
     at: usize,
     /// The conversations as they were when a letter was typed last. Whoever has chosen a row does not go elsewhere because
     /// somebody calls meanwhile.
-    list: Vec<Entry>,
+    list: Vec<ConversationSummary>,
 }
 
 /// A row of the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row<'a> {
     /// A conversation.
-    Known(&'a Entry),
+    Known(&'a ConversationSummary),
     /// "Join #name": there is no conversation of that name.
     Room(String),
     /// "Write to @name": the same of a person.
@@ -76,7 +76,11 @@ enum Fit {
 }
 
 /// Carries out a key in the list, open or not. A choice closes it and is for the view.
-pub fn on_key(jump: &mut Option<Jump>, key: JumpKey, list: &[Entry]) -> Option<Act> {
+pub fn on_key(
+    jump: &mut Option<Jump>,
+    key: JumpKey,
+    list: &[ConversationSummary],
+) -> Option<Action> {
     match key {
         JumpKey::Open => *jump = Some(Jump { list: list.to_vec(), ..Jump::default() }),
         JumpKey::Close => *jump = None,
@@ -108,7 +112,7 @@ pub fn on_key(jump: &mut Option<Jump>, key: JumpKey, list: &[Entry]) -> Option<A
 impl Jump {
     /// Takes in conversations that were not there when it was opened: before the first list comes there are none. The
     /// mark stays on its row.
-    pub fn learn(&mut self, list: &[Entry]) {
+    pub fn learn(&mut self, list: &[ConversationSummary]) {
         if list.len() <= self.list.len() {
             return;
         }
@@ -137,15 +141,15 @@ impl Jump {
             _ => ("", typed),
         };
         let letters = name.to_lowercase();
-        let is_wanted = |entry: &&Entry| match entry.conv {
-            Conv::Room(_) => mark != "@",
-            Conv::Person(_) => mark != "#",
+        let is_wanted = |entry: &&ConversationSummary| match entry.id {
+            ConversationId::Room(_) => mark != "@",
+            ConversationId::Person(_) => mark != "#",
         };
         let mut found = Vec::new();
         for entry in self.list.iter().filter(is_wanted) {
             let known = entry.name.to_lowercase();
             if let Some(fit) = fit(&known, &letters) {
-                found.push(((fit, entry.calls == 0, entry.unread == 0, known), entry));
+                found.push(((fit, entry.mentions == 0, entry.unread == 0, known), entry));
             }
         }
         found.sort_by(|(a, _), (b, _)| a.cmp(b));
@@ -157,18 +161,18 @@ impl Jump {
         found.into_iter().map(|(_, entry)| Row::Known(entry)).chain(new).collect()
     }
 
-    fn choice(&self) -> Option<Act> {
+    fn choice(&self) -> Option<Action> {
         self.rows().into_iter().nth(self.at).map(Row::choice)
     }
 }
 
 impl Row<'_> {
     /// What comes of choosing it.
-    fn choice(self) -> Act {
+    fn choice(self) -> Action {
         match self {
-            Self::Known(entry) => Act::Go(entry.conv),
-            Self::Room(name) => Act::Find(name),
-            Self::Person(name) => Act::Find(format!("@{name}")),
+            Self::Known(entry) => Action::Open(entry.id),
+            Self::Room(name) => Action::OpenByName(name),
+            Self::Person(name) => Action::OpenByName(format!("@{name}")),
         }
     }
 }
@@ -201,20 +205,29 @@ mod tests {
 
     use super::*;
 
-    fn entry(conv: Conv, name: &str, unread: u8, calls: u8) -> Entry {
+    fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
         let name = name.to_owned();
         let (is_closed, is_muted, is_front, has_draft) = (false, false, false, false);
-        Entry { conv, name, is_closed, unread, calls, is_muted, is_front, has_draft }
+        fixture!(ConversationSummary {
+            id: conv,
+            name,
+            is_private: is_closed,
+            unread,
+            mentions: calls,
+            is_muted,
+            is_active: is_front,
+            has_draft
+        })
     }
 
-    fn list() -> Vec<Entry> {
-        let room = |nth| Conv::Room(RoomId::new(nth));
+    fn list() -> Vec<ConversationSummary> {
+        let room = |nth| ConversationId::Room(RoomId::new(nth));
         vec![
             entry(room(1), "deck", 0, 0),
             entry(room(2), "engine-room", 12, 0),
             entry(room(3), "galley", 2, 2),
             entry(room(4), "mess-deck", 0, 0),
-            entry(Conv::Person(AccountId::new(5)), "Radek", 0, 0),
+            entry(ConversationId::Person(AccountId::new(5)), "Radek", 0, 0),
         ]
     }
 
@@ -265,7 +278,7 @@ mod tests {
         let mut jump = open("de");
         on_key(&mut jump, JumpKey::Down, &list());
         let act = on_key(&mut jump, JumpKey::Go, &list());
-        assert_eq!(act, Some(Act::Go(Conv::Room(RoomId::new(4)))));
+        assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(4)))));
         assert!(jump.is_none());
     }
 
@@ -273,9 +286,9 @@ mod tests {
     fn the_marked_row_is_gone_to_though_somebody_calls_elsewhere_meanwhile() {
         let (mut jump, mut list) = (open(""), list());
         on_key(&mut jump, JumpKey::Down, &list);
-        list[0].calls = 1;
+        list[0].mentions = 1;
         let act = on_key(&mut jump, JumpKey::Go, &list);
-        assert_eq!(act, Some(Act::Go(Conv::Room(RoomId::new(2)))));
+        assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(2)))));
     }
 
     #[test]
@@ -285,17 +298,17 @@ mod tests {
             on_key(&mut jump, JumpKey::Open, &list()[..known]);
             jump.as_mut().unwrap().learn(&list());
             let act = on_key(&mut jump, JumpKey::Go, &list());
-            assert_eq!(act, Some(Act::Go(Conv::Room(RoomId::new(marked)))));
+            assert_eq!(act, Some(Action::Open(ConversationId::Room(RoomId::new(marked)))));
         }
     }
 
     #[test]
     fn what_is_not_there_is_looked_for_by_its_name() {
         let find = |letters| on_key(&mut open(letters), JumpKey::Go, &list());
-        assert_eq!(find("#Tea"), Some(Act::Find("Tea".to_owned())));
-        assert_eq!(find("@bo"), Some(Act::Find("@bo".to_owned())));
+        assert_eq!(find("#Tea"), Some(Action::OpenByName("Tea".to_owned())));
+        assert_eq!(find("@bo"), Some(Action::OpenByName("@bo".to_owned())));
         let clicked = on_key(&mut open("tea"), JumpKey::Take(0), &list());
-        assert_eq!(clicked, Some(Act::Find("tea".to_owned())));
+        assert_eq!(clicked, Some(Action::OpenByName("tea".to_owned())));
     }
 
     #[test]

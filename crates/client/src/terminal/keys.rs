@@ -1,7 +1,7 @@
 //! What each key does. Keys that move about are decided here; all others belong to the box being typed
 //! in, or to what is open over it.
 
-use chatty_view::{Act, Conv, Entry, LineId};
+use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
 
 use super::complete::Turn;
@@ -12,7 +12,7 @@ use super::jump::JumpKey;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Do {
     /// For the view.
-    Act(Act),
+    Act(Action),
     /// Complete the word before the cursor, or put the next name there.
     Complete(Turn),
     /// Tell what can be typed here.
@@ -32,7 +32,7 @@ pub enum Do {
     /// Open a link.
     Open(String),
     /// Pick a line that was clicked.
-    Pick(LineId),
+    Pick(EntryId),
     /// Only the box or the help line looks different.
     Nothing,
 }
@@ -60,7 +60,7 @@ pub enum Scroll {
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
     /// The conversations, as they are listed.
-    pub list: &'a [Entry],
+    pub list: &'a [ConversationSummary],
     /// What is open over the box.
     pub open: Open,
 }
@@ -165,18 +165,18 @@ pub fn on_key(
             *leaving = Leaving::Asked;
             Do::Nothing
         }
-        KeyCode::Char('c' | 'd') if control && is_empty => Do::Act(Act::Quit),
+        KeyCode::Char('c' | 'd') if control && is_empty => Do::Act(Action::Quit),
         // Elsewhere it cuts what follows, as in a shell.
         KeyCode::Char('k') if control && editor.is_at_end() => Do::Jump(JumpKey::Open),
         KeyCode::Char('l') if control => Do::Redraw,
         KeyCode::Char('l') if alt => Do::Sides,
         KeyCode::F(1) => Do::Help,
         KeyCode::Char('z') if control && !editor.can_undo() => Do::Suspend,
-        KeyCode::Char('a') if alt => Do::Act(Act::NextWithNews),
+        KeyCode::Char('a') if alt => Do::Act(Action::NextUnread),
         KeyCode::Char('u') if alt => Do::Scroll(Scroll::FirstNew),
         KeyCode::Char(digit @ '1'..='9') if alt => {
             let nth = seen.list.iter().zip('1'..='9').find(|(_, nth)| *nth == digit);
-            go(nth.map(|(entry, _)| entry.conv))
+            go(nth.map(|(entry, _)| entry.id))
         }
         KeyCode::Up if alt => go(neighbour(seen.list, -1)),
         KeyCode::Down if alt => go(neighbour(seen.list, 1)),
@@ -212,27 +212,27 @@ pub fn on_paste(text: String, editor: &mut Editor, seen: Seen<'_>) -> Vec<Do> {
 }
 
 fn draft(editor: &Editor) -> Do {
-    Do::Act(Act::Draft(editor.text().to_owned()))
+    Do::Act(Action::SetDraft(editor.text().to_owned()))
 }
 
 /// Says what is in the box, and shows where it went.
 fn say(editor: &mut Editor) -> Vec<Do> {
     let said = draft(editor);
     editor.finish();
-    vec![said, Do::Act(Act::Enter), Do::Scroll(Scroll::Newest)]
+    vec![said, Do::Act(Action::Submit), Do::Scroll(Scroll::Newest)]
 }
 
-fn go(conv: Option<Conv>) -> Do {
-    conv.map_or(Do::Nothing, |conv| Do::Act(Act::Go(conv)))
+fn go(conv: Option<ConversationId>) -> Do {
+    conv.map_or(Do::Nothing, |conv| Do::Act(Action::Open(conv)))
 }
 
 /// The conversation so far from the one in front.
-fn neighbour(list: &[Entry], by: isize) -> Option<Conv> {
-    let to = match list.iter().position(|entry| entry.is_front) {
+fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> {
+    let to = match list.iter().position(|entry| entry.is_active) {
         Some(front) => front.checked_add_signed(by)?,
         None => 0,
     };
-    list.get(to).map(|entry| entry.conv)
+    list.get(to).map(|entry| entry.id)
 }
 
 /// The letters of a Latin keyboard by place, and what Russian, Greek and Hebrew ones have there.
@@ -289,16 +289,18 @@ mod tests {
     }
 
     /// Three rooms, the second in front.
-    fn list() -> Vec<Entry> {
-        let entry = |nth: u128| Entry {
-            conv: Conv::Room(RoomId::new(nth)),
-            name: format!("room-{nth}"),
-            is_closed: false,
-            unread: 0,
-            calls: 0,
-            is_muted: false,
-            is_front: nth == 2,
-            has_draft: false,
+    fn list() -> Vec<ConversationSummary> {
+        let entry = |nth: u128| {
+            fixture!(ConversationSummary {
+                id: ConversationId::Room(RoomId::new(nth)),
+                name: format!("room-{nth}"),
+                is_private: false,
+                unread: 0,
+                mentions: 0,
+                is_muted: false,
+                is_active: nth == 2,
+                has_draft: false,
+            })
         };
         (1..=3).map(entry).collect()
     }
@@ -314,7 +316,7 @@ mod tests {
     }
 
     fn room(nth: u128) -> Do {
-        Do::Act(Act::Go(Conv::Room(RoomId::new(nth))))
+        Do::Act(Action::Open(ConversationId::Room(RoomId::new(nth))))
     }
 
     #[test]
@@ -333,8 +335,8 @@ mod tests {
     #[test]
     fn enter_says_what_is_in_the_box_and_empties_it() {
         let said = |text: &str| {
-            let draft = Do::Act(Act::Draft(text.to_owned()));
-            [draft, Do::Act(Act::Enter), Do::Scroll(Scroll::Newest)]
+            let draft = Do::Act(Action::SetDraft(text.to_owned()));
+            [draft, Do::Act(Action::Submit), Do::Scroll(Scroll::Newest)]
         };
         assert_eq!(press("hi", &["Enter"]), said("hi"));
         assert_eq!(press("hi", &["Enter", "Enter"]), [said("hi"), said("")].concat());
@@ -343,14 +345,18 @@ mod tests {
     #[test]
     fn enter_with_alt_or_shift_and_ctrl_j_begin_a_new_line() {
         for name in ["Alt-Enter", "Shift-Enter", "Ctrl-J"] {
-            assert_eq!(press("a", &[name]), [Do::Act(Act::Draft("a\n".to_owned()))], "{name}");
+            assert_eq!(
+                press("a", &[name]),
+                [Do::Act(Action::SetDraft("a\n".to_owned()))],
+                "{name}"
+            );
         }
     }
 
     #[test]
     fn ctrl_c_clears_then_asks_then_leaves_and_up_brings_the_text_back() {
-        let draft = |text: &str| Do::Act(Act::Draft(text.to_owned()));
-        let left = [draft(""), Do::Nothing, Do::Act(Act::Quit)];
+        let draft = |text: &str| Do::Act(Action::SetDraft(text.to_owned()));
+        let left = [draft(""), Do::Nothing, Do::Act(Action::Quit)];
         assert_eq!(press("half a", &["Ctrl-C", "Ctrl-C", "Ctrl-C"]), left);
         assert_eq!(press("half a", &["Ctrl-C", "Up"]), [draft(""), draft("half a")]);
     }
@@ -363,20 +369,20 @@ mod tests {
 
     #[test]
     fn ctrl_d_leaves_only_from_an_empty_box() {
-        assert_eq!(press("", &["Ctrl-D"]), [Do::Act(Act::Quit)]);
+        assert_eq!(press("", &["Ctrl-D"]), [Do::Act(Action::Quit)]);
         assert_eq!(press("x", &["Ctrl-D"]), [Do::Nothing]);
     }
 
     #[test]
     fn ctrl_k_cuts_what_follows_the_cursor_and_jumps_at_the_end() {
-        let cut = Do::Act(Act::Draft(String::new()));
+        let cut = Do::Act(Action::SetDraft(String::new()));
         let pressed = press("x", &["Ctrl-A", "Ctrl-K", "Ctrl-K"]);
         assert_eq!(pressed, [Do::Nothing, cut, Do::Jump(JumpKey::Open)]);
     }
 
     #[test]
     fn ctrl_z_undoes_and_suspends_when_nothing_is_left_to_undo() {
-        let draft = |text: &str| Do::Act(Act::Draft(text.to_owned()));
+        let draft = |text: &str| Do::Act(Action::SetDraft(text.to_owned()));
         assert_eq!(press("", &["x", "Ctrl-Z", "Ctrl-Z"]), [draft("x"), draft(""), Do::Suspend]);
     }
 
@@ -410,7 +416,7 @@ mod tests {
     #[test]
     fn keys_with_ctrl_work_on_a_keyboard_without_latin_letters() {
         for name in ["Ctrl-с", "Ctrl-ψ", "Ctrl-ב"] {
-            let cleared = [Do::Act(Act::Draft(String::new()))];
+            let cleared = [Do::Act(Action::SetDraft(String::new()))];
             assert_eq!(press("x", &[name]), cleared, "{name}");
         }
         assert!(OTHERS.iter().all(|keys| keys.chars().count() == LATIN.len()));

@@ -6,7 +6,9 @@
 
 use std::borrow::Cow;
 
-use chatty_view::{Front, Kind, Line, Older, Span, State, Who};
+use chatty_view::{
+    ActiveConversation, Author, DeliveryState, EntryKind, HistoryState, TextSpan, TimelineEntry,
+};
 use jiff::civil::Date;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
@@ -30,7 +32,13 @@ const SENDING_MS: u64 = 500;
 const STORED_MS: u64 = 5000;
 
 /// Draws the lines of a conversation from the lowest row upwards.
-pub fn draw(sheet: &mut Sheet<'_>, area: Rect, front: &Front, clock_ms: u64, own: &Own<'_>) {
+pub fn draw(
+    sheet: &mut Sheet<'_>,
+    area: Rect,
+    front: &ActiveConversation,
+    clock_ms: u64,
+    own: &Own<'_>,
+) {
     // One row is for the day.
     let fits = if area.height > 3 { area.height - 1 } else { area.height };
     sheet.drawn.fits = fits;
@@ -49,8 +57,8 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, front: &Front, clock_ms: u64, own
     let mut strips: Vec<(Place, Strip<'_>)> = Vec::new();
     let mut highest = None;
     let mut lift = usize::from(own.lift);
-    'lines: for (at, line) in front.lines.iter().enumerate().rev() {
-        let before = at.checked_sub(1).and_then(|at| front.lines.get(at));
+    'lines: for (at, line) in front.entries.iter().enumerate().rev() {
+        let before = at.checked_sub(1).and_then(|at| front.entries.get(at));
         let all = look.strips(line, before);
         let hidden = std::mem::take(&mut lift).min(all.len().saturating_sub(1));
         for (below, strip) in all.into_iter().rev().enumerate().skip(hidden) {
@@ -98,12 +106,12 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, front: &Front, clock_ms: u64, own
 }
 
 /// Where the new lines begin, seen from the highest one on the screen.
-fn new_of(front: &Front, highest: Option<&Line>) -> New {
-    if front.has_new_above {
+fn new_of(front: &ActiveConversation, highest: Option<&TimelineEntry>) -> New {
+    if front.has_unread_above {
         return New::Above;
     }
-    let at = |line: &Line| front.lines.iter().position(|other| other.id == line.id);
-    let first = front.lines.iter().find(|line| line.first_unread);
+    let at = |line: &TimelineEntry| front.entries.iter().position(|other| other.id == line.id);
+    let first = front.entries.iter().find(|line| line.is_first_unread);
     match (first, highest) {
         (Some(first), Some(highest)) if at(first) < at(highest) => New::Above,
         (Some(first), Some(_)) => New::Here(first.id),
@@ -122,11 +130,11 @@ enum Names {
 impl Names {
     /// As wide as the longest name among the lines, in steps of four: so the texts seldom move sideways while one
     /// scrolls.
-    fn of(front: &Front, width: u16) -> Self {
+    fn of(front: &ActiveConversation, width: u16) -> Self {
         if width < BESIDE_FROM {
             return Self::Above;
         }
-        let names = front.lines.iter().filter_map(|line| line.who.as_ref());
+        let names = front.entries.iter().filter_map(|line| line.author.as_ref());
         let longest = names.map(|who| columns(&who.nick)).max().unwrap_or_default().min(width);
         let most = (width / 20 * 4).min(16);
         Self::Beside(longest.next_multiple_of(4).clamp(4, most))
@@ -161,7 +169,11 @@ struct Look<'t> {
 
 impl Look<'_> {
     /// A line in rows, with what stands between it and the one before.
-    fn strips<'l>(&self, line: &'l Line, before: Option<&Line>) -> Vec<Strip<'l>> {
+    fn strips<'l>(
+        &self,
+        line: &'l TimelineEntry,
+        before: Option<&TimelineEntry>,
+    ) -> Vec<Strip<'l>> {
         let mut strips = Vec::new();
         let days = (before.and_then(|before| self.day(before)), self.day(line));
         let mut before = before;
@@ -171,12 +183,12 @@ impl Look<'_> {
             strips.push(self.day_strip(day));
             before = None;
         }
-        if line.first_unread {
+        if line.is_first_unread {
             strips.push(self.new_strip());
             before = None;
         }
         match line.kind {
-            Kind::Happened => strips.extend(self.happened(line)),
+            EntryKind::Event => strips.extend(self.happened(line)),
             _ => {
                 strips.extend(self.said(line, before.filter(|before| is_one_speaker(before, line))))
             }
@@ -185,27 +197,28 @@ impl Look<'_> {
     }
 
     /// What somebody says or does, or this program answers. `before`: what the same person said just before.
-    fn said<'l>(&self, line: &'l Line, before: Option<&Line>) -> Vec<Strip<'l>> {
+    fn said<'l>(&self, line: &'l TimelineEntry, before: Option<&TimelineEntry>) -> Vec<Strip<'l>> {
         let soft = self.theme.soft;
-        let who = line.who.as_ref();
+        let who = line.author.as_ref();
         let time = self
             .time(line)
             .filter(|time| before.and_then(|line| self.time(line)).as_ref() != Some(time));
         let (sign, lead) = match line.kind {
-            Kind::Said | Kind::Happened => (None, None),
-            Kind::Done | Kind::Notice => {
-                let sign = if line.kind == Kind::Done { "*" } else { "-" };
+            EntryKind::Emote | EntryKind::Notice => {
+                let sign = if line.kind == EntryKind::Emote { "*" } else { "-" };
                 (Some(Piece::new(sign, soft)), who.map(|who| self.speaker(who, self.width)))
             }
-            Kind::Answer => (Some(Piece::new("·", soft)), None),
-            Kind::Trouble => (Some(Piece::new("!", self.theme.call)), None),
+            EntryKind::Info => (Some(Piece::new("·", soft)), None),
+            EntryKind::Error => (Some(Piece::new("!", self.theme.call)), None),
+            _ => (None, None),
         };
-        let between = if line.kind == Kind::Notice { ": " } else { " " };
+        let between = if line.kind == EntryKind::Notice { ": " } else { " " };
         let lead: Row<'l> =
             lead.into_iter().flat_map(|name| [name, Piece::new(between, Style::new())]).collect();
         let state = self.state(line);
-        let is_named = line.kind == Kind::Said && before.is_none();
-        let part = if line.kind == Kind::Said && !is_named { Part::More } else { Part::First };
+        let is_named = line.kind == EntryKind::Message && before.is_none();
+        let part =
+            if line.kind == EntryKind::Message && !is_named { Part::More } else { Part::First };
         match self.names {
             Names::Beside(names) => {
                 let name = who.filter(|_| is_named).map(|who| self.speaker(who, names));
@@ -232,7 +245,7 @@ impl Look<'_> {
     }
 
     /// What happened: its name stands where names do, and the rest goes on from there.
-    fn happened<'l>(&self, line: &'l Line) -> Vec<Strip<'l>> {
+    fn happened<'l>(&self, line: &'l TimelineEntry) -> Vec<Strip<'l>> {
         let soft = self.theme.soft;
         let mut text: Row<'l> = line.text.iter().flat_map(|span| self.pieces(span, soft)).collect();
         let Names::Beside(names) = self.names else {
@@ -240,7 +253,7 @@ impl Look<'_> {
             return stacked(Part::First, Vec::new(), INDENT, rows);
         };
         let mut beside = Vec::new();
-        if let Some(who) = &line.who
+        if let Some(who) = &line.author
             && let Some(first) = text.first_mut()
             && let Some(rest) = first.text.strip_prefix(who.nick.as_str())
             && rest.starts_with(' ')
@@ -255,12 +268,19 @@ impl Look<'_> {
     }
 
     /// The text in rows: `lead`, what was said, and `tail` beside it. Code stands as it is, a little to the right.
-    fn text<'l>(&self, lead: Row<'l>, line: &'l Line, tail: Row<'l>, room: u16) -> Vec<Row<'l>> {
-        let style = if line.state == State::Sending { self.theme.soft } else { Style::new() };
+    fn text<'l>(
+        &self,
+        lead: Row<'l>,
+        line: &'l TimelineEntry,
+        tail: Row<'l>,
+        room: u16,
+    ) -> Vec<Row<'l>> {
+        let style =
+            if line.delivery == DeliveryState::Sending { self.theme.soft } else { Style::new() };
         let (mut rows, mut flow): (Vec<Row<'l>>, _) = (Vec::new(), lead);
         for span in &line.text {
             match span {
-                Span::Block(code) => {
+                TextSpan::CodeBlock(code) => {
                     if says_something(&flow) {
                         rows.extend(wrap(&flow, room));
                     }
@@ -271,7 +291,7 @@ impl Look<'_> {
                     rows.extend(code.into_iter().map(indented));
                 }
                 // The line break behind the code was that of its mark.
-                Span::Text(text) if flow.is_empty() && !rows.is_empty() => {
+                TextSpan::Text(text) if flow.is_empty() && !rows.is_empty() => {
                     flow.push(Piece::new(text.trim_start_matches('\n'), style));
                 }
                 span => flow.extend(self.pieces(span, style)),
@@ -290,27 +310,27 @@ impl Look<'_> {
     }
 
     /// What stands in a text, each in its look.
-    fn pieces<'l>(&self, span: &'l Span, style: Style) -> Row<'l> {
+    fn pieces<'l>(&self, span: &'l TextSpan, style: Style) -> Row<'l> {
         let theme = self.theme;
         match span {
-            Span::Text(text) | Span::Block(text) => vec![Piece::new(text, style)],
-            Span::Link(link) => {
+            TextSpan::Link(link) => {
                 vec![Piece::new(link, style.patch(theme.link)).with(Hit::Link(link.clone()))]
             }
-            Span::Name(name) => {
+            TextSpan::Mention(name) => {
                 vec![Piece::new(name, style.patch(theme.name(name.trim_start_matches('@'))))]
             }
-            Span::Me(name) => vec![Piece::new(name, style.patch(theme.call))],
+            TextSpan::Highlight(name) => vec![Piece::new(name, style.patch(theme.call))],
             // Without colours nothing else would tell it from the words around it.
-            Span::Code(code) => {
+            TextSpan::Code(code) => {
                 let mark = Piece::new("`", theme.soft);
                 vec![mark.clone(), Piece::new(code, style), mark]
             }
+            other => vec![Piece::new(other.as_str(), style)],
         }
     }
 
     /// What a person should know of a line that is not safe yet.
-    fn state(&self, line: &Line) -> Option<Piece<'static>> {
+    fn state(&self, line: &TimelineEntry) -> Option<Piece<'static>> {
         let is_due = |patience: u64| {
             let is_known = line.time_ms > 0 && self.clock_ms > 0;
             !is_known || self.clock_ms.saturating_sub(line.time_ms) >= patience
@@ -319,16 +339,20 @@ impl Look<'_> {
             if why.is_empty() { what.to_owned() } else { format!("{what}: {why}") }
         };
         let (soft, call) = (self.theme.soft, self.theme.call);
-        match &line.state {
-            State::Sending => is_due(SENDING_MS).then(|| Piece::new("sending", soft)),
-            State::Stored => is_due(STORED_MS).then(|| Piece::new("on one server only", soft)),
-            State::Safe => None,
-            State::Refused(why) => Some(Piece::new(because("not said", why), call)),
-            State::Doubtful(why) => Some(Piece::new(because("perhaps not said", why), call)),
+        match &line.delivery {
+            DeliveryState::Sending => is_due(SENDING_MS).then(|| Piece::new("sending", soft)),
+            DeliveryState::Stored => {
+                is_due(STORED_MS).then(|| Piece::new("on one server only", soft))
+            }
+            DeliveryState::Rejected(why) => Some(Piece::new(because("not said", why), call)),
+            DeliveryState::Unconfirmed(why) => {
+                Some(Piece::new(because("perhaps not said", why), call))
+            }
+            _ => None,
         }
     }
 
-    fn speaker(&self, who: &Who, room: u16) -> Piece<'static> {
+    fn speaker(&self, who: &Author, room: u16) -> Piece<'static> {
         let name = Piece::new(cut(&who.nick, room), self.theme.speaker(&who.nick));
         name.with(Hit::Person(who.account))
     }
@@ -349,9 +373,9 @@ impl Look<'_> {
     }
 
     /// The same for the highest row, whose own may be out of sight.
-    fn speaks(&self, line: &Line) -> Vec<(u16, Row<'static>)> {
-        match (self.names, &line.who, line.kind) {
-            (Names::Beside(names), Some(who), Kind::Said) => {
+    fn speaks(&self, line: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
+        match (self.names, &line.author, line.kind) {
+            (Names::Beside(names), Some(who), EntryKind::Message) => {
                 self.beside(names, self.time(line), Some(self.speaker(who, names)))
             }
             _ => Vec::new(),
@@ -359,14 +383,15 @@ impl Look<'_> {
     }
 
     /// When it was said, if that is known and matters.
-    fn time(&self, line: &Line) -> Option<String> {
+    fn time(&self, line: &TimelineEntry) -> Option<String> {
         let matters =
-            matches!(line.kind, Kind::Said | Kind::Done | Kind::Notice) && line.time_ms > 0;
+            matches!(line.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
+                && line.time_ms > 0;
         matters.then(|| self.zone.minute(line.time_ms))
     }
 
     /// The day of a line; today if its time is not known yet.
-    fn day(&self, line: &Line) -> Option<Date> {
+    fn day(&self, line: &TimelineEntry) -> Option<Date> {
         let known = if line.time_ms > 0 { line.time_ms } else { self.clock_ms };
         (known > 0).then(|| self.zone.day(known))
     }
@@ -387,13 +412,15 @@ impl Look<'_> {
     }
 
     /// What stands above the highest line: its day, and what is before it.
-    fn above(&self, front: &Front, highest: Option<&Line>) -> Option<String> {
-        let is_first = highest.map(|line| line.id) == front.lines.first().map(|line| line.id);
+    fn above(&self, front: &ActiveConversation, highest: Option<&TimelineEntry>) -> Option<String> {
+        let is_first = highest.map(|line| line.id) == front.entries.first().map(|line| line.id);
         let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
-        let before = match front.older {
-            Older::Coming if is_first => Some("older lines are coming"),
-            Older::Nothing if is_first && highest.is_none() => Some("nothing was said here yet"),
-            Older::Nothing if is_first => Some("the beginning"),
+        let before = match front.history {
+            HistoryState::Loading if is_first => Some("older lines are coming"),
+            HistoryState::Complete if is_first && highest.is_none() => {
+                Some("nothing was said here yet")
+            }
+            HistoryState::Complete if is_first => Some("the beginning"),
             _ => None,
         };
         match (day, before) {
@@ -419,9 +446,9 @@ fn stacked<'l>(
     rows.into_iter().map(strip).collect()
 }
 
-fn is_one_speaker(before: &Line, line: &Line) -> bool {
-    let who = |line: &Line| line.who.as_ref().map(|who| who.account);
-    before.kind == Kind::Said && line.kind == Kind::Said && who(before) == who(line)
+fn is_one_speaker(before: &TimelineEntry, line: &TimelineEntry) -> bool {
+    let who = |line: &TimelineEntry| line.author.as_ref().map(|who| who.account);
+    before.kind == EntryKind::Message && line.kind == EntryKind::Message && who(before) == who(line)
 }
 
 fn says_something(row: &[Piece<'_>]) -> bool {

@@ -3,7 +3,7 @@
 //! Only the rows that are seen are made. A list that is longer than the screen is shown page by page, so that it
 //! stands still while one clicks or walks within a page.
 
-use chatty_view::{Conv, Entry};
+use chatty_view::{ConversationId, ConversationSummary};
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
@@ -21,10 +21,10 @@ const FOUND_MAX: u16 = 10;
 
 /// Draws the list, from a row on or around what is in front. The first row of the area tells which part of a long
 /// one is seen.
-pub fn draw(sheet: &mut Sheet<'_>, area: Rect, list: &[Entry], from: Option<usize>) {
+pub fn draw(sheet: &mut Sheet<'_>, area: Rect, list: &[ConversationSummary], from: Option<usize>) {
     let rows = Rows::of(list);
     let page = usize::from(area.height.saturating_sub(1)).max(1);
-    let front = list.iter().position(|entry| entry.is_front).map_or(0, |at| rows.row_of(at));
+    let front = list.iter().position(|entry| entry.is_active).map_or(0, |at| rows.row_of(at));
     let start = from.unwrap_or(front / page * page).min(rows.count.saturating_sub(page));
     (sheet.drawn.list, sheet.drawn.list_from) = (area, start);
     let end = rows.count.min(start + page);
@@ -33,7 +33,7 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, list: &[Entry], from: Option<usiz
             format!("{} to {} of {}", rows.entry_at(start) + 1, rows.entry_at(end), list.len());
         let is_out = |at: usize| !(start..end).contains(&rows.row_of(at));
         let out = list.iter().enumerate().filter(|(at, _)| is_out(*at));
-        let calls: u32 = out.map(|(_, entry)| u32::from(entry.calls)).sum();
+        let calls: u32 = out.map(|(_, entry)| u32::from(entry.mentions)).sum();
         let calls = if calls > 0 { format!("@{calls}") } else { String::new() };
         let room = area.width.saturating_sub(2);
         let taken = columns(&calls) + u16::from(!calls.is_empty());
@@ -58,8 +58,8 @@ struct Rows {
 }
 
 impl Rows {
-    fn of(list: &[Entry]) -> Self {
-        let rooms = list.partition_point(|entry| matches!(entry.conv, Conv::Room(_)));
+    fn of(list: &[ConversationSummary]) -> Self {
+        let rooms = list.partition_point(|entry| matches!(entry.id, ConversationId::Room(_)));
         let blank = (rooms > 0 && rooms < list.len()).then_some(rooms);
         Self { count: list.len() + usize::from(blank.is_some()), blank }
     }
@@ -74,38 +74,38 @@ impl Rows {
     }
 }
 
-fn draw_entry(sheet: &mut Sheet<'_>, row: Rect, at: usize, entry: &Entry) {
+fn draw_entry(sheet: &mut Sheet<'_>, row: Rect, at: usize, entry: &ConversationSummary) {
     let theme = sheet.theme;
-    let has_news = entry.unread > 0 || entry.calls > 0;
-    let style = if entry.is_front {
+    let has_news = entry.unread > 0 || entry.mentions > 0;
+    let style = if entry.is_active {
         theme.front
     } else if has_news {
         theme.news
     } else {
         theme.soft
     };
-    sheet.drawn.hits.push((row, Hit::Conv(entry.conv)));
+    sheet.drawn.hits.push((row, Hit::ConversationId(entry.id)));
     if at < KEYS {
         sheet.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.soft);
     }
     let mut news: Row<'_> = Vec::new();
-    if entry.has_draft && !entry.is_front {
+    if entry.has_draft && !entry.is_active {
         news.push(Piece::new("…", theme.soft));
     }
     if has_news {
         let gap = if news.is_empty() { "" } else { " " };
         news.push(Piece::new(gap, theme.soft));
-        news.push(news_of(entry.unread, entry.calls, theme));
+        news.push(news_of(entry.unread, entry.mentions, theme));
     }
     // A column is free at the right, three are at the left: blank, key, blank.
     let room = row.width.saturating_sub(4);
     let taken = row_columns(&news);
     sheet.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
     let gap = u16::from(taken > 0);
-    let sign = if entry.is_closed { columns(CLOSED) + 1 } else { 0 };
+    let sign = if entry.is_private { columns(CLOSED) + 1 } else { 0 };
     let room = room.saturating_sub(taken + gap + sign);
     let named = sheet.text(row.x + 3, row.y, room, &entry.name, style);
-    if entry.is_closed {
+    if entry.is_private {
         sheet.text(row.x + 4 + named, row.y, columns(CLOSED), CLOSED, theme.soft);
     }
 }

@@ -3,6 +3,21 @@
 //! It keeps what only a terminal has: the cursor in the box, how far one has scrolled, and the list to jump
 //! from. All else is asked of the view each time it is drawn.
 
+/// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from `Default`.
+#[cfg(test)]
+macro_rules! fixture {
+    ($name:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => {
+        fixture!($name { $($field $(: $value)?,)* ..$name::default() })
+    };
+    ($name:ident { $($field:ident $(: $value:expr)?,)* ..$base:expr }) => {{
+        let mut built: $name = $base;
+        $(built.$field = fixture!(@value $field $($value)?);)*
+        built
+    }};
+    (@value $field:ident) => { $field };
+    (@value $field:ident $value:expr) => { $value };
+}
+
 mod attention;
 mod clear;
 mod complete;
@@ -31,13 +46,13 @@ mod wrap;
 use std::io::{BufWriter, Stdout, Write as _};
 use std::time::{Duration, Instant};
 
-use chatty_client::face::{Face, News};
+use chatty_client::session::{Update, ViewSession};
 use chatty_client::{Cluster, Direct};
-use chatty_view::{Act, Conv, LineId, Look, Older, Screen};
+use chatty_view::{Action, ConversationId, EntryId, HistoryState, Snapshot, Viewport};
 use crossterm::event::Event;
 use ratatui::backend::CrosstermBackend;
 use ratatui::layout::{Position, Rect};
-use ratatui::{Terminal, TerminalOptions, Viewport};
+use ratatui::{Terminal, TerminalOptions};
 use tokio::sync::mpsc;
 use tokio::time::sleep_until;
 
@@ -80,20 +95,20 @@ const BOX_ROWS: usize = 8;
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, PATIENCE)?;
     options.direct = Direct::Take;
-    let face = Face::start(cluster, options).await?;
+    let view = ViewSession::start(cluster, options).await?;
     let mut signals = Signals::new()?;
     let tty = Tty::enter()?;
     let keys = tty::events();
     let theme = Theme::told(|name| std::env::var(name).ok());
     let area = window();
-    let options = TerminalOptions { viewport: Viewport::Fixed(area) };
+    let options = TerminalOptions { viewport: ratatui::Viewport::Fixed(area) };
     let screen = CrosstermBackend::new(BufWriter::with_capacity(FRAME_BYTES, std::io::stdout()));
     let terminal = Terminal::with_options(screen, options)?;
     if !theme.names.is_empty() && theme.links == Links::Told {
         tell(ground::QUESTION)?;
     }
     let mut session = Session {
-        face,
+        view,
         tty,
         terminal,
         area,
@@ -120,10 +135,10 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
         goes_at: None,
     };
     let ended = session.run(keys, &mut signals).await;
-    let Session { face, tty, .. } = session;
+    let Session { view, tty, .. } = session;
     drop(tty);
-    let (unanswered, kept) = face.unanswered();
-    face.settle().await;
+    let (unanswered, kept) = view.unacknowledged();
+    view.close().await;
     match ended? {
         Some(why) => Err(Trouble::Say(why)),
         None if unanswered > 0 => Err(Trouble::Say(unacknowledged(unanswered, kept))),
@@ -132,7 +147,7 @@ pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
 }
 
 struct Session {
-    face: Face,
+    view: ViewSession,
     tty: Tty,
     terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
     area: Rect,
@@ -155,13 +170,13 @@ struct Session {
     /// What is hidden while the newest line is the lowest.
     cleared: Option<Cleared>,
     /// What of the list the wheel has brought, as long as this is in front.
-    list_from: Option<(Conv, usize)>,
+    list_from: Option<(ConversationId, usize)>,
     /// The lowest line of which the view was told that it was seen.
-    seen: Option<LineId>,
+    seen: Option<EntryId>,
     /// Whether to go to the first new line, once it is here.
     seeks_new: bool,
     /// That line, once it was on the screen.
-    knows_new: Option<LineId>,
+    knows_new: Option<EntryId>,
     drawn: Drawn,
     drawn_at: Instant,
     /// The person wants to leave: until then what he said may still be acknowledged.
@@ -195,53 +210,54 @@ impl Session {
             let wait = if due == Due::Soon { FRAME } else { TICK };
             let mut at = self.drawn_at + wait;
             if let Some(goes_at) = self.goes_at {
-                if self.face.is_all_said() || goes_at <= Instant::now() {
-                    self.face.act(Act::Quit);
+                if self.view.is_all_sent() || goes_at <= Instant::now() {
+                    self.view.act(Action::Quit);
                     self.goes_at = None;
                 } else {
                     at = at.min(goes_at);
                 }
             }
             tokio::select! { biased;
-                told = signals.next() => match told {
-                    Told::End => return Ok(None),
-                    Told::Suspend => due = self.suspend()?,
-                    Told::Resumed => due = self.resume()?,
-                },
-                event = keys.recv() => {
-                    let Some(event) = event else { return Ok(None) };
-                    due = due.max(self.hear(event)?);
-                    while let Ok(event) = keys.try_recv() {
-                        due = due.max(self.hear(event)?);
-                    }
-                }
-                news = self.face.next() => {
-                    let mut next = Some(news);
-                    for _ in 0..NEWS_AT_ONCE {
-                        match next {
-                            Some(News::Ended(why)) => return Ok(why),
-                            Some(News::Call(call)) => self.call(&call)?,
-                            Some(News::Changed) => due = due.max(Due::Soon),
-                            None => break,
-                        }
-                        next = self.face.next_ready();
-                    }
-                }
-                () = sleep_until(at.into()) => {
-                    self.face.tick();
-                    due = Due::Now;
-                }
-            }
+                           told = signals.next() => match told {
+                               Told::End => return Ok(None),
+                               Told::Suspend => due = self.suspend()?,
+                               Told::Resumed => due = self.resume()?,
+                           },
+                           event = keys.recv() => {
+                               let Some(event) = event else { return Ok(None) };
+                               due = due.max(self.hear(event)?);
+                               while let Ok(event) = keys.try_recv() {
+                                   due = due.max(self.hear(event)?);
+                               }
+                           }
+                           news = self.view.next() => {
+                               let mut next = Some(news);
+                               for _ in 0..NEWS_AT_ONCE {
+                                   match next {
+                                       Some(Update::Ended(why)) => return Ok(why),
+                                       Some(Update::Notification(call)) => self.call(&call)?,
+                                       Some(Update::Changed) => due = due.max(Due::Soon),
+                                       Some(_) => {}
+            None => break,
+                                   }
+                                   next = self.view.next_ready();
+                               }
+                           }
+                           () = sleep_until(at.into()) => {
+                               self.view.tick();
+                               due = Due::Now;
+                           }
+                       }
         }
     }
 
-    fn call(&mut self, call: &chatty_view::Call) -> Result<(), Trouble> {
-        let front = self.look(0).front.map(|front| front.conv);
-        let title = match call.conv {
-            Conv::Room(_) => format!("{} in {}", call.who, call.name),
-            Conv::Person(_) => call.who.clone(),
+    fn call(&mut self, call: &chatty_view::Notification) -> Result<(), Trouble> {
+        let front = self.look(0).active.map(|front| front.id);
+        let title = match call.conversation {
+            ConversationId::Room(_) => format!("{} in {}", call.author, call.name),
+            ConversationId::Person(_) => call.author.clone(),
         };
-        let call = notify::Call { conv: call.conv, front, title: &title, text: &call.text };
+        let call = notify::Call { conv: call.conversation, front, title: &title, text: &call.text };
         match self.notifier.call(Instant::now(), &call) {
             Some(text) => tell(&text),
             None => Ok(()),
@@ -274,8 +290,8 @@ impl Session {
 
     // What is seen.
 
-    fn look(&self, lines: usize) -> Screen {
-        self.face.show(&Look { lines, upto: self.upto.map(|place| place.line) })
+    fn look(&self, lines: usize) -> Snapshot {
+        self.view.snapshot(&Viewport::new(lines, self.upto.map(|place| place.line)))
     }
 
     fn draw(&mut self) -> Result<(), Trouble> {
@@ -292,24 +308,25 @@ impl Session {
         if let Some(cleared) = self.cleared.filter(|_| self.upto.is_none()) {
             cleared.hide(&mut screen);
         }
-        let lines = screen.front.as_ref().map(|front| front.lines.as_slice()).unwrap_or_default();
+        let lines =
+            screen.active.as_ref().map(|front| front.entries.as_slice()).unwrap_or_default();
         if let Focus::Line(picked) = self.focus
             && lines.iter().all(|line| line.id != picked)
         {
             self.focus = Focus::Box;
         }
-        if let Some(title) = self.notifier.title(&screen.list) {
+        if let Some(title) = self.notifier.title(&screen.conversations) {
             tell(&title)?;
         }
         if let Some(jump) = &mut self.jump {
-            jump.learn(&screen.list);
+            jump.learn(&screen.conversations);
         }
         let jump = self.jump.as_ref().map(own::Jump::of);
         let (width, rows_max) = (draw::box_width(area, &screen, self.sides), BOX_ROWS);
         let (boxed, (column, row)) = self.editor.view(width.into(), rows_max);
         let column_of = |at: usize| u16::try_from(at).unwrap_or(u16::MAX);
-        let first_new = screen.front.as_ref().and_then(|front| front.first_new);
-        let front = screen.front.as_ref().map(|front| front.conv);
+        let first_new = screen.active.as_ref().and_then(|front| front.first_unread);
+        let front = screen.active.as_ref().map(|front| front.id);
         let list_from = self.list_from.filter(|(conv, _)| Some(*conv) == front);
         let own = Own {
             boxed: Boxed { rows: boxed, cursor: (column_of(column), column_of(row)) },
@@ -346,18 +363,18 @@ impl Session {
     }
 
     /// Tells the view what was on the screen, and has older lines come before one gets there.
-    fn tell_seen(&mut self, screen: &Screen) {
+    fn tell_seen(&mut self, screen: &Snapshot) {
         if self.drawn.lowest != self.seen {
             self.seen = self.drawn.lowest;
             if let Some(lowest) = self.drawn.lowest {
-                self.face.act(Act::Shown(lowest));
+                self.view.act(Action::MarkRead(lowest));
             }
         }
-        let Some(front) = &screen.front else { return };
-        let first = front.lines.first().map(|line| line.id);
+        let Some(front) = &screen.active else { return };
+        let first = front.entries.first().map(|line| line.id);
         // Of a cleared screen they are here.
-        if first.is_some() && first == self.drawn.highest && front.older != Older::Here {
-            self.face.act(Act::Older);
+        if first.is_some() && first == self.drawn.highest && front.history != HistoryState::Loaded {
+            self.view.act(Action::LoadOlder);
         }
     }
 }

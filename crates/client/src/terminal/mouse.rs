@@ -1,6 +1,6 @@
 //! What a click does, and the wheel.
 
-use chatty_view::{Act, Conv};
+use chatty_view::{Action, ConversationId};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
 use ratatui::layout::Rect;
 
@@ -28,9 +28,9 @@ pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do
     let hits = drawn.hits.iter().filter(|(place, _)| within(place, event).is_some());
     let hit = hits.min_by_key(|(place, _)| u32::from(place.width) * u32::from(place.height));
     match hit.map(|(_, hit)| hit) {
-        Some(Hit::Conv(conv)) => go(*conv),
+        Some(Hit::ConversationId(conv)) => go(*conv),
         Some(Hit::Found(at)) => vec![Do::Jump(JumpKey::Take(*at))],
-        Some(Hit::Person(account)) => go(Conv::Person(*account)),
+        Some(Hit::Person(account)) => go(ConversationId::Person(*account)),
         Some(Hit::Link(link)) => vec![Do::Open(link.clone())],
         Some(Hit::Newest) => vec![Do::Scroll(Scroll::Newest)],
         Some(Hit::FirstNew) => vec![Do::Scroll(Scroll::FirstNew)],
@@ -46,8 +46,8 @@ pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do
 }
 
 /// Goes there, and closes the list that jumps, if the click was in it.
-fn go(conv: Conv) -> Vec<Do> {
-    vec![Do::Jump(JumpKey::Close), Do::Act(Act::Go(conv))]
+fn go(conv: ConversationId) -> Vec<Do> {
+    vec![Do::Jump(JumpKey::Close), Do::Act(Action::Open(conv))]
 }
 
 /// Where in the place the mouse is, if it is there.
@@ -60,12 +60,12 @@ fn within(place: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
 #[cfg(test)]
 mod tests {
     use chatty_core::id::{AccountId, RoomId};
-    use chatty_view::LineId;
+    use chatty_view::EntryId;
     use crossterm::event::KeyModifiers;
 
     use super::*;
 
-    const DECK: Conv = Conv::Room(RoomId::new(1));
+    const DECK: ConversationId = ConversationId::Room(RoomId::new(1));
     const COOK: AccountId = AccountId::new(2);
 
     fn rect(x: u16, y: u16, width: u16, height: u16) -> Rect {
@@ -80,8 +80,8 @@ mod tests {
     fn click(column: u16, row: u16, editor: &mut Editor) -> Vec<Do> {
         let link = "https://example.org/gale".to_owned();
         let hits = vec![
-            (rect(0, 1, 10, 1), Hit::Conv(DECK)),
-            (rect(12, 1, 40, 2), Hit::Line(LineId(7))),
+            (rect(0, 1, 10, 1), Hit::ConversationId(DECK)),
+            (rect(12, 1, 40, 2), Hit::Line(EntryId(7))),
             (rect(20, 2, 24, 1), Hit::Link(link)),
             (rect(12, 4, 40, 1), Hit::Newest),
             (rect(60, 1, 10, 1), Hit::Person(COOK)),
@@ -95,8 +95,11 @@ mod tests {
     fn a_click_goes_to_the_conversation_or_the_person() {
         let close = || Do::Jump(JumpKey::Close);
         let editor = &mut Editor::default();
-        assert_eq!(click(9, 1, editor), [close(), Do::Act(Act::Go(DECK))]);
-        assert_eq!(click(60, 1, editor), [close(), Do::Act(Act::Go(Conv::Person(COOK)))]);
+        assert_eq!(click(9, 1, editor), [close(), Do::Act(Action::Open(DECK))]);
+        assert_eq!(
+            click(60, 1, editor),
+            [close(), Do::Act(Action::Open(ConversationId::Person(COOK)))]
+        );
         assert_eq!(click(60, 3, editor), [Do::Jump(JumpKey::Take(1))]);
         assert!(click(10, 1, editor).is_empty(), "beside it");
     }
@@ -105,7 +108,7 @@ mod tests {
     fn a_link_is_opened_and_the_line_around_it_is_picked() {
         let editor = &mut Editor::default();
         assert_eq!(click(43, 2, editor), [Do::Open("https://example.org/gale".to_owned())]);
-        assert_eq!(click(44, 2, editor), [Do::Pick(LineId(7))]);
+        assert_eq!(click(44, 2, editor), [Do::Pick(EntryId(7))]);
         assert_eq!(click(12, 4, editor), [Do::Scroll(Scroll::Newest)]);
     }
 

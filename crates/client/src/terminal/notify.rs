@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use chatty_client::safe;
-use chatty_view::{Conv, Entry};
+use chatty_view::{ConversationId, ConversationSummary};
 
 /// Between two calls.
 const APART: Duration = Duration::from_secs(2);
@@ -52,9 +52,9 @@ pub enum Focus {
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
     /// Where it was said.
-    pub conv: Conv,
+    pub conv: ConversationId,
     /// What is on the screen.
-    pub front: Option<Conv>,
+    pub front: Option<ConversationId>,
     /// Who says it, and where.
     pub title: &'a str,
     /// What.
@@ -127,8 +127,8 @@ impl Notifier {
     }
 
     /// The window's title, with the number of lines that call, if it changed.
-    pub fn title(&mut self, list: &[Entry]) -> Option<String> {
-        let calls: usize = list.iter().map(|entry| usize::from(entry.calls)).sum();
+    pub fn title(&mut self, list: &[ConversationSummary]) -> Option<String> {
+        let calls: usize = list.iter().map(|entry| usize::from(entry.mentions)).sum();
         if !self.has_title || self.calls == Some(calls) {
             return None;
         }
@@ -155,8 +155,8 @@ mod tests {
 
     use super::*;
 
-    const DECK: Conv = Conv::Room(RoomId::new(1));
-    const GALLEY: Conv = Conv::Room(RoomId::new(2));
+    const DECK: ConversationId = ConversationId::Room(RoomId::new(1));
+    const GALLEY: ConversationId = ConversationId::Room(RoomId::new(2));
 
     /// A notifier in a terminal with these variables.
     fn notifier(variables: &[(&str, &str)]) -> Notifier {
@@ -164,7 +164,7 @@ mod tests {
         Notifier::of(|name| find(name).map(|(_, value)| (*value).to_owned()))
     }
 
-    fn call(conv: Conv) -> Call<'static> {
+    fn call(conv: ConversationId) -> Call<'static> {
         Call { conv, front: Some(DECK), title: "cook;galley", text: "soup\x1b[2J\u{9b}!" }
     }
 
@@ -210,15 +210,17 @@ mod tests {
 
     #[test]
     fn the_title_counts_the_calls_and_is_told_when_it_changes() {
-        let entry = |calls| Entry {
-            conv: DECK,
-            name: String::new(),
-            is_closed: false,
-            unread: 9,
-            calls,
-            is_muted: false,
-            is_front: false,
-            has_draft: false,
+        let entry = |calls| {
+            fixture!(ConversationSummary {
+                id: DECK,
+                name: String::new(),
+                is_private: false,
+                unread: 9,
+                mentions: calls,
+                is_muted: false,
+                is_active: false,
+                has_draft: false,
+            })
         };
         let mut notifier = notifier(&[]);
         assert_eq!(notifier.title(&[entry(0)]).as_deref(), Some("\x1b]2;chatty\x07"));

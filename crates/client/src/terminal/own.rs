@@ -2,7 +2,7 @@
 //! on the screen. All else comes from the view.
 
 use chatty_core::id::AccountId;
-use chatty_view::{Conv, LineId};
+use chatty_view::{ConversationId, EntryId};
 use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -82,9 +82,9 @@ impl Jump {
     pub fn of(open: &jump::Jump) -> Self {
         let row = |row: Row<'_>| match row {
             Row::Known(entry) => {
-                let mark = if matches!(entry.conv, Conv::Person(_)) { "@" } else { "" };
+                let mark = if matches!(entry.id, ConversationId::Person(_)) { "@" } else { "" };
                 let label = format!("{mark}{}", entry.name);
-                Found { label, unread: entry.unread, calls: entry.calls }
+                Found { label, unread: entry.unread, calls: entry.mentions }
             }
             Row::Room(name) => Found { label: format!("join #{name}"), ..Found::default() },
             Row::Person(name) => Found { label: format!("write to @{name}"), ..Found::default() },
@@ -101,14 +101,14 @@ pub enum Focus {
     #[default]
     Box,
     /// To a line, to say it again or take it away.
-    Line(LineId),
+    Line(EntryId),
 }
 
 /// A place to look from. Lines can be higher than the screen, so it is finer than a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
     /// The lowest line seen.
-    pub line: LineId,
+    pub line: EntryId,
     /// How many of its rows are below the edge.
     pub lift: u16,
 }
@@ -120,7 +120,7 @@ pub enum New {
     #[default]
     Nowhere,
     /// With this line, which is on the screen.
-    Here(LineId),
+    Here(EntryId),
     /// Above what is seen.
     Above,
 }
@@ -129,11 +129,11 @@ pub enum New {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hit {
     /// A conversation.
-    Conv(Conv),
+    ConversationId(ConversationId),
     /// That row of the list to jump from.
     Found(usize),
     /// A line.
-    Line(LineId),
+    Line(EntryId),
     /// An address to open.
     Link(String),
     /// Somebody.
@@ -150,9 +150,9 @@ pub struct Drawn {
     /// The cursor; `None`: there is none.
     pub cursor: Option<Position>,
     /// The lowest line whose end is seen: all up to it was on the screen.
-    pub lowest: Option<LineId>,
+    pub lowest: Option<EntryId>,
     /// The highest line of which anything is seen.
-    pub highest: Option<LineId>,
+    pub highest: Option<EntryId>,
     /// Where the new lines begin.
     pub new: New,
     /// Where the list is.

@@ -1,6 +1,6 @@
 //! Looking back: from where one looks after a step up or down.
 
-use chatty_view::{Act, LineId, Look, Screen};
+use chatty_view::{Action, EntryId, Snapshot, Viewport};
 use ratatui::buffer::Buffer;
 
 use super::keys::Scroll;
@@ -25,28 +25,28 @@ impl Session {
             Scroll::PageDown => self.down(page),
             Scroll::Oldest => {
                 // The first page that is here; more comes when one looks at it.
-                let line = self.face.below(None, usize::from(self.drawn.fits));
+                let line = self.view.below(None, usize::from(self.drawn.fits));
                 self.upto = line.map(|line| Place { line, lift: 0 });
-                self.face.act(Act::Older);
+                self.view.act(Action::LoadOlder);
             }
             Scroll::FirstNew => {
                 self.seeks_new = true;
-                self.face.act(Act::FirstNew);
+                self.view.act(Action::LoadFirstUnread);
             }
         }
     }
 
     /// What is seen from where one looks. That place is gone when another conversation came in front, or its lines
     /// were read anew.
-    pub(super) fn look_on(&mut self, lines: usize) -> Screen {
+    pub(super) fn look_on(&mut self, lines: usize) -> Snapshot {
         if self.seeks_new
-            && let Some(line) = self.look(1).front.and_then(|front| front.first_new)
+            && let Some(line) = self.look(1).active.and_then(|front| front.first_unread)
         {
             self.seeks_new = false;
             self.go_to_new(line);
         }
         let screen = self.look(lines);
-        let lowest = screen.front.as_ref().and_then(|front| front.lines.last());
+        let lowest = screen.active.as_ref().and_then(|front| front.entries.last());
         let lowest = lowest.map(|line| line.id);
         if self.upto.is_none_or(|place| lowest == Some(place.line)) {
             return screen;
@@ -56,7 +56,7 @@ impl Session {
     }
 
     /// Puts the first row of a line, or what stands above it, near the top of the screen.
-    fn go_to_new(&mut self, line: LineId) {
+    fn go_to_new(&mut self, line: EntryId) {
         let first_row = Place { line, lift: u16::MAX };
         self.upto = self.draw_aside(Some(first_row)).rows.last().copied();
         self.down(usize::from(self.drawn.fits).saturating_sub(OVERLAP));
@@ -75,7 +75,7 @@ impl Session {
         let Some(now) = self.upto else { return };
         let mut lines = rows;
         loop {
-            let below = self.face.below(Some(now.line), lines);
+            let below = self.view.below(Some(now.line), lines);
             let drawn = self.draw_aside(below.map(|line| Place { line, lift: 0 }));
             if let Some(at) = drawn.rows.iter().position(|place| *place == now) {
                 let is_last = at + rows + 1 >= drawn.rows.len();
@@ -95,8 +95,8 @@ impl Session {
 
     fn draw_aside(&self, upto: Option<Place>) -> Drawn {
         let area = self.area;
-        let look = Look { lines: area.height.into(), upto: upto.map(|place| place.line) };
-        let screen = self.face.show(&look);
+        let look = Viewport::new(area.height.into(), upto.map(|place| place.line));
+        let screen = self.view.snapshot(&look);
         let own = Own {
             boxed: Boxed::default(),
             jump: None,

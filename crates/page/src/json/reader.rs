@@ -111,6 +111,11 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
             let value = visitor.visit_map(&mut *self)?;
             return self.take("}").map(|()| value);
         }
+        for (word, value) in [("true", true), ("false", false)] {
+            if self.take(word).is_ok() {
+                return visitor.visit_bool(value);
+            }
+        }
         visitor.visit_u64(self.number()?)
     }
 
@@ -126,7 +131,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
         visitor.visit_newtype_struct(self)
     }
 
-    /// `"enter"`, or `{"draft":"…"}`.
+    /// `"submit"`, or `{"set_draft":"…"}`.
     fn deserialize_enum<V: Visitor<'de>>(
         self,
         _name: &'static str,
@@ -227,8 +232,9 @@ impl<'de> VariantAccess<'de> for &mut Reader<'_> {
 
 #[cfg(test)]
 mod tests {
+    use chatty_view::{Action, EntryId, Viewport};
+
     use super::*;
-    use crate::json::{Act, Look};
 
     #[test]
     fn a_text_is_read_as_it_was_typed() {
@@ -240,19 +246,31 @@ mod tests {
     }
 
     #[test]
+    fn booleans_are_read() {
+        assert_eq!(read::<Vec<bool>>("[true,false]"), Ok(vec![true, false]));
+    }
+
+    #[test]
     fn what_may_be_missing_may_be_null() {
-        let look = |upto| Look { lines: 9, upto };
-        assert_eq!(read::<Look>(r#"{"lines":9,"upto":7}"#), Ok(look(Some(7))));
-        assert_eq!(read::<Look>(r#"{"lines":9,"upto":null}"#), Ok(look(None)));
-        assert_eq!(read::<Look>(r#"{"lines":9}"#), Ok(look(None)));
+        let look = |last| Viewport::new(9, last);
+        assert_eq!(read::<Viewport>(r#"{"count":9,"last":7}"#), Ok(look(Some(EntryId(7)))));
+        assert_eq!(read::<Viewport>(r#"{"count":9,"last":null}"#), Ok(look(None)));
+        assert_eq!(read::<Viewport>(r#"{"count":9}"#), Ok(look(None)));
     }
 
     #[test]
     fn what_is_no_act_is_none() {
-        let others = ["", "enter", "\"enter", "\"center\"", "\"enter\"\"enter\"", "\"draft\""];
-        let more = [r#"{"draft":}"#, r#"{"draft":7}"#, r#"{"shown":-1}"#, r#"{"shown":1.5}"#, "[]"];
+        let others =
+            ["", "submit", "\"submit", "\"resubmit\"", "\"submit\"\"submit\"", "\"set_draft\""];
+        let more = [
+            r#"{"set_draft":}"#,
+            r#"{"set_draft":7}"#,
+            r#"{"mark_read":-1}"#,
+            r#"{"mark_read":1.5}"#,
+            "[]",
+        ];
         for json in others.into_iter().chain(more) {
-            assert_eq!(read::<Act>(json), Err(Unread), "{json}");
+            assert_eq!(read::<Action>(json), Err(Unread), "{json}");
         }
     }
 }

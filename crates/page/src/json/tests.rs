@@ -1,30 +1,51 @@
+use std::collections::BTreeMap;
 use std::path::Path;
 
+use chatty_core::id::RoomId;
 use chatty_core::types::secret::Secret;
-use ts_rs::Config;
+use chatty_view::{
+    AccountAction, AccountState, Action, ConversationId, EntryId, Notification, Snapshot, Viewport,
+};
+use ts_rs::{Config, TS, TypeVisitor};
 
 use super::*;
 
-/// All types, as TypeScript.
+/// The TypeScript declarations of the visited types and of all types that they use, by name.
+struct Declarations(Config, BTreeMap<String, String>);
+
+impl TypeVisitor for Declarations {
+    fn visit<T: TS + 'static + ?Sized>(&mut self) {
+        // Only derived types have a path; `String` and `Vec` need no declaration.
+        if T::output_path().is_some()
+            && self.1.insert(T::ident(&self.0), T::decl(&self.0)).is_none()
+        {
+            T::visit_dependencies(self);
+        }
+    }
+}
+
 fn types() -> String {
-    let config = Config::default().with_large_int("number");
+    let mut all = Declarations(Config::default().with_large_int("number"), BTreeMap::new());
+    all.visit::<Action>();
+    all.visit::<Viewport>();
+    all.visit::<Visitor>();
+    all.visit::<Snapshot>();
+    all.visit::<AccountState>();
+    all.visit::<Notification>();
     let mut text =
-        "// Made from crates/page/src/json.rs, where each is explained. To make it anew:\n\
+        "// Generated from crates/view/src/model, which documents each type. To update:\n\
                     // CHATTY_TYPES=write cargo test -p chatty-page\n"
             .to_owned();
-    macro_rules! say {
-        ($($name:ident)*) => { $(text += &format!("\nexport {}\n", $name::decl(&config));)* };
+    for declaration in all.1.values() {
+        text += &format!("\nexport {declaration}\n");
     }
-    say!(Conv Switch Act Look Screen Standing ServerSeen Entry Front Older Crowd Person Rank Presence);
-    say!(Line Kind Who State Span Call Visitor);
-    say!(Affair Affairs Outcome Device Resident Place);
-    // Comments of one line on one line, and no blanks at the ends.
+    // One-line comments stay on one line, and each variant gets its own.
     let text = text.replace(" \n", "\n").replace("/**\n * ", "/** ").replace("\n */\n", " */\n");
-    text.replace(", };", ",\n};")
+    text.replace(", };", ",\n};").replace(" | { \"", "\n  | { \"")
 }
 
 #[test]
-fn the_page_knows_these_types() {
+fn the_generated_typescript_is_current() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("web/src/types.ts");
     if std::env::var("CHATTY_TYPES").as_deref() == Ok("write") {
         std::fs::write(&file, types()).unwrap();
@@ -33,23 +54,35 @@ fn the_page_knows_these_types() {
 }
 
 #[test]
-fn what_a_person_does_is_read_as_it_is_written_in_typescript() {
+fn actions_are_read_as_typescript_writes_them() {
     let room = RoomId::public("deck");
-    for (json, act) in [
-        (r#""enter""#.to_owned(), Act::Enter),
-        (r#""first_new""#.to_owned(), Act::FirstNew),
-        (r#"{"draft":"<b>"}"#.to_owned(), Act::Draft("<b>".into())),
-        (format!(r#"{{"go":{{"room":"{room}"}}}}"#), Act::Go(Conv::Room(room))),
-        (r#"{"shown":7}"#.to_owned(), Act::Shown(7)),
+    for (json, action) in [
+        (r#""submit""#.to_owned(), Action::Submit),
+        (r#""load_first_unread""#.to_owned(), Action::LoadFirstUnread),
+        (r#"{"set_draft":"<b>"}"#.to_owned(), Action::SetDraft("<b>".into())),
+        (format!(r#"{{"open":{{"room":"{room}"}}}}"#), Action::Open(ConversationId::Room(room))),
+        (r#"{"mark_read":7}"#.to_owned(), Action::MarkRead(EntryId(7))),
         (
-            r#"{"settle":{"log_in":["ann","correct horse"]}}"#.to_owned(),
-            Act::Settle(Affair::LogIn("ann".into(), Secret::new("correct horse"))),
+            r#"{"account":{"log_in":["ann","correct horse"]}}"#.to_owned(),
+            Action::Account(AccountAction::LogIn("ann".into(), Secret::new("correct horse"))),
         ),
         (
-            format!(r#"{{"mute":[{{"room":"{room}"}},"off"]}}"#),
-            Act::Mute(Conv::Room(room), Switch::Off),
+            format!(r#"{{"unmute":{{"room":"{room}"}}}}"#),
+            Action::Unmute(ConversationId::Room(room)),
         ),
     ] {
-        assert_eq!(read::<Act>(&json).unwrap(), act, "{json}");
+        assert_eq!(read::<Action>(&json).unwrap(), action, "{json}");
+        assert!(!format!("{action:?}").contains("horse"));
     }
+}
+
+#[test]
+fn ids_and_links_are_strings_in_json_and_links_are_hidden_from_debug() {
+    let room = RoomId::new(u128::MAX);
+    let id = serde_json::to_value(ConversationId::Room(room)).unwrap();
+    assert_eq!(id, serde_json::json!({ "room": room.to_string() }));
+    let mut account = AccountState::default();
+    account.links.push(Secret::new("horse"));
+    assert_eq!(serde_json::to_value(&account).unwrap()["links"], serde_json::json!(["horse"]));
+    assert!(!format!("{account:?}").contains("horse"));
 }

@@ -83,8 +83,8 @@ impl Page {
     }
 
     fn types(&mut self, text: &str) {
-        self.act(&format!(r#"{{"draft":"{text}"}}"#));
-        self.act(r#""enter""#);
+        self.act(&format!(r#"{{"set_draft":"{text}"}}"#));
+        self.act(r#""submit""#);
     }
 
     /// A server's process is killed.
@@ -178,7 +178,7 @@ impl Page {
     }
 
     fn screen(&mut self) -> serde_json::Value {
-        let screen = self.machine().show(r#"{"lines":9,"upto":null}"#).unwrap();
+        let screen = self.machine().show(r#"{"count":9,"last":null}"#).unwrap();
         serde_json::from_str(&screen).unwrap()
     }
 
@@ -221,7 +221,7 @@ fn a_page_begins_at_its_own_server_and_goes_on_at_another_when_that_is_killed() 
     let mut page = Page::default().open();
     page.kill(S1);
     assert_eq!(page.dialled, [S1, S2], "at its page, and none where only programs are");
-    assert_eq!(page.screen()["standing"], "attached");
+    assert_eq!(page.screen()["connection"], "connected");
 }
 
 #[test]
@@ -246,18 +246,18 @@ fn a_line_said_without_any_server_waits_for_the_next_page() {
 #[test]
 fn what_is_half_said_a_moment_before_the_page_goes_is_there_again() {
     let mut page = Page::default().open();
-    page.act(r#"{"draft":"is the"}"#);
+    page.act(r#"{"set_draft":"is the"}"#);
     let now = page.at_ms;
     page.machine().ends(now);
     page.work();
-    assert_eq!(page.close().open().screen()["front"]["draft"], "is the");
+    assert_eq!(page.close().open().screen()["active"]["draft"], "is the");
 }
 
 #[test]
 fn a_page_that_nobody_sees_pings_rarely_and_still_leaves_a_server_that_vanished() {
     let mut page = Page::default().open();
     let now = page.at_ms;
-    page.machine().sees(now, Sees::Nobody);
+    page.machine().sees(now, Visibility::Hidden);
     page.pass(60_000.0);
     page.pings = 0;
     page.pass(300_000.0);
@@ -286,13 +286,13 @@ fn a_line_that_is_only_slow_is_not_left_when_somebody_looks_again() {
     for piece in long.chunks(1000).take(5) {
         let now = page.at_ms;
         page.machine().bytes_in(now, conn, piece);
-        page.machine().sees(now, Sees::Somebody);
+        page.machine().sees(now, Visibility::Visible);
         page.pass(1000.0);
     }
     assert_eq!(page.dialled, [S1]);
     page.pass(1100.0);
     let now = page.at_ms;
-    page.machine().sees(now, Sees::Somebody);
+    page.machine().sees(now, Visibility::Visible);
     page.pass(1600.0);
     assert_eq!(page.dialled, [S1, S2], "nothing came for a while");
 }
@@ -316,7 +316,7 @@ fn what_another_account_left_unsaid_keeps_nobody_out_for_good() {
     let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), said]);
     let page = Page { outbox, ..Page::default() }.open();
     assert!(matches!(page.ended, Some(Over::Refused(_))), "{:?}", page.ended);
-    assert_eq!(page.close().open().screen()["standing"], "attached");
+    assert_eq!(page.close().open().screen()["connection"], "connected");
 }
 
 #[test]
@@ -331,14 +331,14 @@ fn a_newcomer_comes_in_under_the_name_that_he_gives_and_an_account_under_its_own
 fn whoever_comes_in_after_a_minute_at_the_door_has_waited_for_no_server_in_that_time() {
     let mut machine = Machine::new(Config { pages: vec![S1.into()], ..Config::default() });
     machine.timeout(60_000.0);
-    let screen = machine.show(r#"{"lines":0,"upto":null}"#).unwrap();
-    assert!(screen.contains(r#""for_ms":0,"#), "{screen}");
+    let screen = machine.show(r#"{"count":0,"last":null}"#).unwrap();
+    assert!(screen.contains(r#""elapsed_ms":0,"#), "{screen}");
 }
 
 #[test]
 fn why_there_is_no_server_is_said_in_the_words_of_a_page() {
     let mut page = Page { silent: vec![S1], ..Page::default() }.open();
     page.pass(150.0);
-    let why = &page.screen()["standing"]["connecting"]["why"];
+    let why = &page.screen()["connection"]["connecting"]["errors"];
     assert_eq!(*why, serde_json::json!([format!("{S1}: it does not answer")]));
 }

@@ -3,7 +3,7 @@
 import init from "../machine/chatty_page.js";
 import type { Network } from "./doors.js";
 import type { Shelf } from "./kept.js";
-import type { Conv } from "./types.js";
+import type { ConversationId } from "./types.js";
 
 /** What happens to a page. */
 export interface Watch {
@@ -16,7 +16,7 @@ export interface Watch {
   /** It may be gone in a moment. */
   ends(): void;
   /** Somebody tapped on a notification of this conversation. */
-  called(conv: Conv): void;
+  called(conv: ConversationId): void;
 }
 
 /** A page of a browser. */
@@ -99,7 +99,7 @@ export async function browser(): Promise<Tab> {
       // Missing if the page is not kept: see offline.ts.
       (navigator.serviceWorker as ServiceWorkerContainer | undefined)?.addEventListener(
         "message",
-        ({ data }: MessageEvent<{ go: Conv }>) => {
+        ({ data }: MessageEvent<{ go: ConversationId }>) => {
           watch.called(data.go);
         },
       );

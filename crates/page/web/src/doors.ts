@@ -117,18 +117,18 @@ export class Doors {
     const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);
     door.socket = socket;
     socket.binaryType = "arraybuffer";
-    const is_mine = () => this.#open.get(conn)?.socket === socket;
+    const is_current = () => this.#open.get(conn)?.socket === socket;
     let was_open = false;
     socket.onopen = () => {
       was_open = true;
-      if (is_mine()) this.#told.connected(conn);
+      if (is_current()) this.#told.connected(conn);
     };
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {
-      if (is_mine() && data instanceof ArrayBuffer) this.#told.message(conn, new Uint8Array(data));
+      if (is_current() && data instanceof ArrayBuffer) this.#told.message(conn, new Uint8Array(data));
     };
     socket.onclose = ({ reason }) => {
       next();
-      if (is_mine()) {
+      if (is_current()) {
         this.#lose(conn, reason || (was_open ? "the connection was closed" : "it cannot be reached"));
       }
     };

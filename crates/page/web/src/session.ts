@@ -8,7 +8,7 @@ import { Machine, type Step } from "../machine/chatty_page.js";
 import { browser, type Tab } from "./browser.js";
 import { Doors } from "./doors.js";
 import { Kept } from "./kept.js";
-import type { Act, Affairs, Call, Look, Screen, Visitor } from "./types.js";
+import type { Action, AccountState, ChatNotification, Viewport, Snapshot, Visitor } from "./types.js";
 
 export type * from "./types.js";
 
@@ -29,7 +29,7 @@ export class Session {
   readonly #tab: Tab;
   readonly #doors: Doors;
   readonly #changes = new Set<() => void>();
-  readonly #calls = new Set<(call: Call) => void>();
+  readonly #calls = new Set<(call: ChatNotification) => void>();
   readonly #locks = new Set<(why: string) => void>();
   #kept: Kept | undefined;
   #machine!: Machine;
@@ -88,20 +88,20 @@ export class Session {
   }
 
   /** The person did something. */
-  act(act: Act): void {
+  act(act: Action): void {
     this.#drive((machine, now) => {
       machine.act(now, JSON.stringify(act));
     });
   }
 
   /** What is on the screen. */
-  show(look: Look): Screen {
-    return JSON.parse(this.#machine.show(JSON.stringify(look))) as Screen;
+  show(look: Viewport): Snapshot {
+    return JSON.parse(this.#machine.show(JSON.stringify(look))) as Snapshot;
   }
 
   /** What was settled, or looked at, beside the conversations. */
-  affairs(): Affairs {
-    return JSON.parse(this.#machine.affairs()) as Affairs;
+  affairs(): AccountState {
+    return JSON.parse(this.#machine.affairs()) as AccountState;
   }
 
   /** What the word before the cursor may become. */
@@ -116,7 +116,7 @@ export class Session {
   }
 
   /** Calls back when somebody calls in a conversation that is not seen. Returns what ends that. */
-  onCall(then: (call: Call) => void): () => void {
+  onCall(then: (call: ChatNotification) => void): () => void {
     this.#calls.add(then);
     return () => this.#calls.delete(then);
   }
@@ -160,7 +160,7 @@ export class Session {
         this.#save();
       },
       called: (conv) => {
-        this.act({ go: conv });
+        this.act({ open: conv });
       },
     });
   }
@@ -177,7 +177,7 @@ export class Session {
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
       if (password !== undefined) {
-        machine.act(now, JSON.stringify({ settle: { log_in: [name, password] } } satisfies Act));
+        machine.act(now, JSON.stringify({ account: { log_in: [name, password] } } satisfies Action));
       }
       machine.timeout(now);
     });
@@ -276,7 +276,7 @@ export class Session {
         this.#change();
         break;
       case "call": {
-        const call = JSON.parse(step[1]) as Call;
+        const call = JSON.parse(step[1]) as ChatNotification;
         for (const then of this.#calls) then(call);
         break;
       }

@@ -1,241 +1,275 @@
-// Made from crates/page/src/json.rs, where each is explained. To make it anew:
+// Generated from crates/view/src/model, which documents each type. To update:
 // CHATTY_TYPES=write cargo test -p chatty-page
 
-export type Conv = { "room": string } | { "person": string };
+export type AccountAction = { "register": [string, string] }
+  | { "log_in": [string, string] }
+  | { "change_password": [string, string] }
+  | { "revoke_device": string }
+  | { "invite": [string | null, number] }
+  | { "suspend": [string, string] }
+  | { "unsuspend": string }
+  | { "release_name": string }
+  | { "set_cluster_role": [string, Role] }
+  | { "appoint_moderator": [string, string] } | "load_account" | "load_users" | "load_rooms";
 
-export type Switch = "on" | "off";
-
-export type Act = { "draft": string } | "enter" | { "run": string } | { "settle": Affair } | { "go": Conv } | { "find": string } | "next_with_news" | { "leave": Conv } | { "mute": [Conv, Switch] } | { "shown": number } | "older" | "first_new" | { "again": number } | { "drop": number } | "quit";
-
-export type Look = {
-/** How many lines. */
-lines: number,
-/** The lowest of them; null: the newest. */
-upto: number | null,
+export type AccountState = {
+/** The status of the latest request. */
+status: RequestStatus,
+/** The devices that are logged in. Empty for an account without a password. */
+devices: Array<DeviceSummary>,
+/** Whether the user owns the cluster. */
+is_owner: boolean,
+/** The latest invitation: one link for programs, and one for each web address. */
+links: Array<string>,
+/** The cluster's users, sorted by account. */
+users: Array<UserSummary>,
+/** The cluster's rooms, sorted by id. */
+rooms: Array<RoomSummary>,
 };
 
-export type Screen = {
-/** The name I go by. */
-me: string,
-/** Whether there is a server. */
-standing: Standing,
-/** The cluster's servers, by name. */
-servers: Array<ServerSeen>,
-/** The conversations: rooms by name, then people. */
-list: Array<Entry>,
-/** The one in front. */
-front: Front | null,
-/** The servers' clock; 0 before the first answer. */
-clock_ms: number,
-};
+export type Action = { "set_draft": string } | "submit"
+  | { "run_command": string }
+  | { "account": AccountAction }
+  | { "open": ConversationId }
+  | { "open_by_name": string } | "next_unread"
+  | { "leave": ConversationId }
+  | { "mute": ConversationId }
+  | { "unmute": ConversationId }
+  | { "mark_read": EntryId } | "load_older" | "load_first_unread"
+  | { "retry": EntryId }
+  | { "dismiss": EntryId } | "quit";
 
-export type Standing = "attached" | { "connecting": {
-/** For how long. */
-for_ms: number,
-/** Why, one line for each server. */
-why: Array<string>, } } | { "ended": string };
-
-export type ServerSeen = {
-/** Its name. */
-name: string,
-/** Whether it lives. */
-is_up: boolean,
-/** Whether I am there. */
-is_mine: boolean,
-};
-
-export type Entry = {
-/** Which. */
-conv: Conv,
+export type ActiveConversation = {
+/** The conversation's id. */
+id: ConversationId,
 /** Its name, without `#` or `@`. */
 name: string,
-/** Lines I have not seen: 100 means 100 or more. */
-unread: number,
-/** Those among them that call me. */
-calls: number,
-/** Whether it is muted. */
-is_muted: boolean,
-/** Whether it is in front. */
-is_front: boolean,
-/** Whether something half said waits in it. */
-has_draft: boolean,
-/** Whether it is a room by invitation. */
-is_closed: boolean,
-};
-
-export type Front = {
-/** Which. */
-conv: Conv,
-/** Its name, without `#` or `@`. */
-name: string,
-/** Empty if none. */
+/** Whether it is a private room. */
+is_private: boolean,
+/** The room's settings as arguments of `/room`. Empty until a server reports them. */
+rules: Array<string>,
+/** The user's role. If absent, the server does not report it, so offer every action. */
+role: Role | null,
+/** The topic, which may be empty. */
 topic: string,
-/** How many lines are pinned. */
+/** The number of pinned messages. */
 pins: number,
-/** Lines, oldest first. */
-lines: Array<Line>,
-/** What is above the first of them. */
-older: Older,
-/** Lines below the last of them. */
+/** The entries in the viewport, oldest first. */
+entries: Array<TimelineEntry>,
+/** What precedes the first of them. */
+history: HistoryState,
+/** The number of entries after the last of them. */
 newer: number,
-/** The first of the lines that were new when the conversation came in front, if it is here. */
-first_new: number | null,
-/** Whether the new lines begin above these lines, here or not. */
-has_new_above: boolean,
-/** Who is in it. */
-crowd: Crowd,
-/** What stands in the box. */
+/** The first entry that was unread when the conversation was opened, if it is loaded. */
+first_unread: EntryId | null,
+/** Whether the unread entries start above the viewport, loaded or not. */
+has_unread_above: boolean,
+/** The room's members. Empty for direct messages. */
+members: MemberList,
+/** The composer's text. */
 draft: string,
-/** Whether it is a room by invitation. */
-is_closed: boolean,
-/** My rank there; if it is unknown, offer everything. */
-rank: Rank | null,
-/** Why I may not write there now, if so. */
-silence: string | null,
+/** Why the user can't send messages now, if they can't. */
+read_only_reason: string | null,
+/** Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation. */
+is_draft_pending: boolean,
 };
 
-export type Older = "here" | "perhaps" | "coming" | "nothing";
-
-export type Crowd = {
-/** How many in all. */
-count: number,
-/** How many of them are here. */
-here: number,
-/** The first hundred of them. */
-people: Array<Person>,
-};
-
-export type Person = {
-/** The account. */
+export type Author = {
+/** Their account. */
 account: string,
-/** The name it goes by. */
+/** Their nickname at the time. */
 nick: string,
-/** His rank. */
-rank: Rank,
-/** Where he is. */
-state: Presence,
-};
-
-export type Rank = "member" | "op" | "founder";
-
-export type Presence = "here" | { "away": {
-/** Since when. */
-since_ms: number,
-/** Why; may be empty. */
-why: string, } } | { "gone": {
-/** Since when; 0 if no server knows. */
-since_ms: number, } };
-
-export type Line = {
-/** Which. It stays the same when the line is sent or moved. */
-id: number,
-/** How it reads. */
-kind: Kind,
-/** Who said or did it; null: this page. */
-who: Who | null,
-/** When; 0 if that is not known yet. */
-time_ms: number,
-/** What. */
-text: Array<Span>,
-/** How safe it is, if it is mine. */
-state: State,
-/** Whether it calls me. */
-calls: boolean,
-/** Whether it is the first new line. */
-first_unread: boolean,
-};
-
-export type Kind = "said" | "done" | "notice" | "happened" | "answer" | "trouble";
-
-export type Who = {
-/** The account. */
-account: string,
-/** The name it went by then. */
-nick: string,
-/** Whether that is me. */
+/** Whether it is the user. */
 is_me: boolean,
 };
 
-export type State = "sending" | "stored" | "safe" | { "refused": string } | { "doubtful": string };
-
-export type Span = { "text": string } | { "link": string } | { "name": string } | { "me": string } | { "code": string } | { "block": string };
-
-export type Call = {
-/** Where. */
-conv: Conv,
-/** The room's or the person's name. */
+export type ChatNotification = {
+/** Where the message was sent. */
+conversation: ConversationId,
+/** The conversation's name. */
 name: string,
-/** Who calls. */
-who: string,
-/** What he says. */
+/** The author's nickname. */
+author: string,
+/** The message. */
 text: string,
 };
 
-export type Visitor = {
-/** What people shall call him, if he has no account yet. */
+export type ConnectionState = "connected"
+  | { "connecting": {
+/** Time since the connection was lost, or since the start. */
+elapsed_ms: number,
+/** The latest error of each server that was tried. */
+errors: Array<string>, } }
+  | { "closed": string };
+
+export type ConversationId = { "room": string }
+  | { "person": string };
+
+export type ConversationSummary = {
+/** The conversation's id. */
+id: ConversationId,
+/** Its name, without `#` or `@`. */
 name: string,
-/** What stands behind the `#` of the link that he opened: `join/SECRET`, or anything else. */
-link: string,
-/** What this browser is called in the list of his devices. */
-device: string,
+/** Whether it is a private room. */
+is_private: boolean,
+/** The number of unread messages; 100 means 100 or more. Always 0 if muted. */
+unread: number,
+/** Unread mentions, highlights and direct messages. Muting leaves only mentions by name in rooms. */
+mentions: number,
+/** Whether it is muted. */
+is_muted: boolean,
+/** Whether it is the active conversation. */
+is_active: boolean,
+/** Whether it has a draft. */
+has_draft: boolean,
 };
 
-export type Affair = { "register": [string, string] } | { "log_in": [string, string] } | { "change_password": [string, string] } | { "take_back": string } | { "invite": [string | null, number] } | { "suspend": [string, string] } | { "restore": string } | { "free": string } | { "office": [string, Rank] } | { "op": [string, string] } | "account" | "people" | "rooms";
+export type DeliveryState = "sending" | "stored" | "replicated"
+  | { "rejected": string }
+  | { "unconfirmed": string };
 
-export type Affairs = {
-/** What became of the last thing that was asked for. */
-outcome: Outcome,
-/** Where my account is logged in; empty while it has no password. */
-devices: Array<Device>,
-/** Whether the cluster is mine. */
-is_owner: boolean,
-/** The last link that I made, once for programs and once for each page. */
-links: Array<string>,
-/** The people of the cluster. */
-people: Array<Resident>,
-/** Its rooms. */
-rooms: Array<Place>,
-/** How the room in front is, in the words that `/room` takes; empty if no server has told. */
-rules: Array<string>,
-};
-
-export type Outcome = "nothing" | "asked" | "done" | { "failed": string };
-
-export type Device = {
-/** Its id. */
+export type DeviceSummary = {
+/** The device's id. */
 id: string,
-/** What its person calls it. */
+/** Its name. */
 name: string,
-/** Since when it is logged in. */
+/** When it logged in, in unix milliseconds. */
 since_ms: number,
-/** Whether it is this one. */
-is_this: boolean,
+/** Whether it is the device of this session. */
+is_current: boolean,
 };
 
-export type Resident = {
-/** The account. */
+export type EntryId = number;
+
+export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
+
+export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
+
+export type Member = {
+/** Their account. */
 account: string,
-/** The name it goes by. */
+/** Their nickname. */
 nick: string,
-/** Whether it has a password. */
+/** Their role in the room. */
+role: Role,
+/** Whether they are online. */
+presence: Presence,
+};
+
+export type MemberList = {
+/** The number of members. */
+total: number,
+/** How many of them are online. */
+online: number,
+/** The first 100 members: online, then away, then offline. */
+people: Array<Member>,
+};
+
+export type Presence = "online"
+  | { "away": {
+/** Since when, in unix milliseconds. */
+since_ms: number,
+/** The away message, which may be empty. */
+reason: string, } }
+  | { "offline": {
+/** Since when, in unix milliseconds; 0 if unknown. */
+since_ms: number, } };
+
+export type RequestStatus = "idle" | "pending" | "done"
+  | { "failed": string };
+
+export type Role = "member" | "moderator" | "founder";
+
+export type RoomSummary = {
+/** The room's id. */
+id: string,
+/** Its name. */
+name: string,
+/** The number of members. */
+members: number,
+/** The number of moderators. If there is none, the owner can appoint one. */
+moderators: number,
+};
+
+export type ServerStatus = {
+/** The server's name. */
+name: string,
+/** Whether it is running, as far as the current server knows. */
+is_up: boolean,
+/** Whether this session is connected to it. */
+is_current: boolean,
+};
+
+export type Snapshot = {
+/** The user's nickname. */
+me: string,
+/** The state of the connection to the cluster. */
+connection: ConnectionState,
+/** The cluster's servers, sorted by name. */
+servers: Array<ServerStatus>,
+/** Rooms by name, then direct messages, most recent first. */
+conversations: Array<ConversationSummary>,
+/** The active conversation. Absent only until the first one opens. */
+active: ActiveConversation | null,
+/** The servers' time in unix milliseconds; 0 until a server has responded. */
+clock_ms: number,
+};
+
+export type TextSpan = { "text": string }
+  | { "link": string }
+  | { "mention": string }
+  | { "highlight": string }
+  | { "code": string }
+  | { "code_block": string };
+
+export type TimelineEntry = {
+/** The entry's id. */
+id: EntryId,
+/** What kind of entry it is. */
+kind: EntryKind,
+/** Its author. Absent for entries that this client generates. */
+author: Author | null,
+/** The servers' time in unix milliseconds; 0 if not known yet. */
+time_ms: number,
+/** Its text. */
+text: Array<TextSpan>,
+/** How far the user's own message has got. */
+delivery: DeliveryState,
+/** Whether it mentions the user or contains one of their highlight words. */
+mentions_me: boolean,
+/** Whether it is the first unread entry. */
+is_first_unread: boolean,
+};
+
+export type UserSummary = {
+/** Their account. */
+account: string,
+/** Their nickname. */
+nick: string,
+/** Whether they have a password. */
 is_registered: boolean,
-/** Where he is. */
-state: Presence,
-/** In how many rooms he is. */
+/** Whether they are online. */
+presence: Presence,
+/** The number of rooms they are in. */
 rooms: number,
-/** Founder: the cluster is his. Op: he may invite people to it. */
-rank: Rank,
-/** Why he is shut out, if he is. */
+/** Their role in the cluster. */
+role: Role,
+/** Why they are suspended, if they are. */
 suspended: string | null,
 };
 
-export type Place = {
-/** Its id. */
-room: string,
-/** Its name. */
+export type Viewport = {
+/** The maximum number of entries. */
+count: number,
+/** The last entry to include. If absent, the newest. */
+last: EntryId | null,
+};
+
+export type Visitor = {
+/** The nickname to use if there is no account yet. */
 name: string,
-/** How many members it has… */
-members: number,
-/** … and how many of these are ops. If there is none, the owner can make one of them op. */
-ops: number,
+/** The fragment of the URL that was opened, such as `join/SECRET`. */
+link: string,
+/** This browser's name in the account's list of devices. */
+device: string,
 };

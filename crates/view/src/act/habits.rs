@@ -5,7 +5,7 @@ use chatty_core::types::name::fold;
 
 use crate::conversation::joined;
 use crate::grammar::split;
-use crate::screen::{Conv, Kind, LineId, Look};
+use crate::model::{ConversationId, EntryId, EntryKind, Viewport};
 use crate::view::View;
 
 impl View {
@@ -14,42 +14,42 @@ impl View {
     pub(super) fn go_in_list(&mut self, to: &str) {
         let conv = match to.parse::<isize>() {
             Ok(number) => {
-                let list = self.show(&Look { lines: 0, upto: None }).list;
+                let list = self.snapshot(&Viewport::new(0, None)).conversations;
                 let at = if to.starts_with(['+', '-']) {
-                    let front = list.iter().position(|entry| entry.is_front);
+                    let front = list.iter().position(|entry| entry.is_active);
                     front.and_then(|front| front.checked_add_signed(number))
                 } else {
                     usize::try_from(number).ok().and_then(|nth| nth.checked_sub(1))
                 };
-                at.and_then(|at| list.get(at)).map(|entry| entry.conv)
+                at.and_then(|at| list.get(at)).map(|entry| entry.id)
             }
             Err(_) => Some(self.named(to)),
         };
         match conv.filter(|conv| self.conversations.contains_key(conv)) {
             Some(conv) => self.go_to(conv),
-            None => self.tell_front(Kind::Trouble, format!("{to} is not in your list")),
+            None => self.tell_front(EntryKind::Error, format!("{to} is not in your list")),
         }
     }
 
     /// Takes somebody off the list. A room stays there, as in irssi: leaving one is for good.
-    pub(super) fn close(&mut self, front: Conv) {
+    pub(super) fn close(&mut self, front: ConversationId) {
         match front {
-            Conv::Person(_) => self.leave(front),
-            Conv::Room(_) => {
+            ConversationId::Person(_) => self.leave(front),
+            ConversationId::Room(_) => {
                 let text = "/q closes a conversation with one person; /leave leaves this room for good, \
                             /quit ends chatty";
-                self.tell(front, Kind::Answer, text.into());
+                self.tell(front, EntryKind::Info, text.into());
             }
         }
     }
 
     /// Lets somebody into a room of the list.
-    pub(super) fn let_into(&mut self, front: Conv, name: &str, nick: String) {
+    pub(super) fn let_into(&mut self, front: ConversationId, name: &str, nick: String) {
         match self.named(name) {
-            conv @ Conv::Room(room) if self.conversations.contains_key(&conv) => {
+            conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
                 self.let_in(front, room, nick);
             }
-            _ => self.tell(front, Kind::Trouble, format!("{name} is not in your list")),
+            _ => self.tell(front, EntryKind::Error, format!("{name} is not in your list")),
         }
     }
 
@@ -63,7 +63,7 @@ impl View {
         };
         if let Some(why) = why {
             self.set_draft(draft.to_owned());
-            return self.tell_front(Kind::Trouble, format!("{why}. That was not sent."));
+            return self.tell_front(EntryKind::Error, format!("{why}. That was not sent."));
         }
         self.go_to(conv);
         if !self.say(conv, &text) {
@@ -91,11 +91,11 @@ impl View {
     }
 
     /// Takes away the answers and errors of this program. What people said stays.
-    pub(super) fn clear(&mut self, front: Conv) {
+    pub(super) fn clear(&mut self, front: ConversationId) {
         let Some(conversation) = self.conversations.get_mut(&front) else { return };
         let told = conversation.lines.upwards();
-        let told = told.filter(|entry| matches!(entry.kind, Kind::Answer | Kind::Trouble));
-        let told: Vec<LineId> = told.map(|entry| entry.id).collect();
+        let told = told.filter(|entry| matches!(entry.kind, EntryKind::Info | EntryKind::Error));
+        let told: Vec<EntryId> = told.map(|entry| entry.id).collect();
         for line in told {
             conversation.lines.remove(line);
         }

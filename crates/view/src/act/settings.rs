@@ -7,8 +7,8 @@ use chatty_core::session::Participant;
 
 use crate::asked::Asked;
 use crate::conversation::room_of;
+use crate::model::{ConversationId, EntryKind};
 use crate::rooms::UNLISTED;
-use crate::screen::{Conv, Kind};
 use crate::view::View;
 
 /// Most people named to somebody who asks whom he ignores: each is a question to a server.
@@ -25,15 +25,15 @@ pub(crate) struct Ignored {
 }
 
 impl View {
-    pub(super) fn mute(&mut self, conv: Conv, switch: Switch) {
+    pub(super) fn mute(&mut self, conv: ConversationId, switch: Switch) {
         let Some(name) = self.conversations.get(&conv).map(|c| c.name.clone()) else {
-            return self.tell_front(Kind::Trouble, UNLISTED.into());
+            return self.tell_front(EntryKind::Error, UNLISTED.into());
         };
         let text = match (switch, conv) {
-            (Switch::On, Conv::Room(_)) => {
+            (Switch::On, ConversationId::Room(_)) => {
                 format!("{name} is muted on all your devices: only your name calls you there")
             }
-            (Switch::On, Conv::Person(_)) => {
+            (Switch::On, ConversationId::Person(_)) => {
                 format!("{name} is muted on all your devices: what he writes calls you no more")
             }
             (Switch::Off, _) => format!("{name} is not muted any more"),
@@ -50,7 +50,7 @@ impl View {
         self.set(told_in, Setting::Muted(room_of(conv, self.me())), switch, text);
     }
 
-    pub(crate) fn ignore(&mut self, conv: Conv, person: &Participant, switch: Switch) {
+    pub(crate) fn ignore(&mut self, conv: ConversationId, person: &Participant, switch: Switch) {
         let text = match switch {
             Switch::On => {
                 format!("you see nothing of {} any more; /unignore ends that", person.nick)
@@ -61,7 +61,7 @@ impl View {
     }
 
     /// Tells whom I ignore. They may have other names by now, and those only a server knows.
-    pub(super) fn tell_ignored(&mut self, conv: Conv) {
+    pub(super) fn tell_ignored(&mut self, conv: ConversationId) {
         let ignored = self.settings.iter().filter_map(|setting| match setting {
             Setting::Ignored(account) => Some(*account),
             _ => None,
@@ -73,7 +73,7 @@ impl View {
     }
 
     /// Asks for the next name, or tells them all.
-    fn name_ignored(&mut self, conv: Conv, ignored: Ignored) {
+    fn name_ignored(&mut self, conv: ConversationId, ignored: Ignored) {
         if let Some(account) = ignored.left.last() {
             let ask = Ask::Who { room: format!("@{account}") };
             return self.ask(conv, Asked::Ignored(ignored), ask);
@@ -87,13 +87,13 @@ impl View {
             [] => "you ignore nobody; /ignore NICK begins that".to_owned(),
             names => format!("you see nothing of {}; /unignore NICK ends that", names.join(", ")),
         };
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
     }
 
     /// A server told the next name. If it knows none, the account stands for it, and can be typed as well.
     pub(crate) fn on_ignored(
         &mut self,
-        conv: Conv,
+        conv: ConversationId,
         mut ignored: Ignored,
         person: Option<Participant>,
     ) {
@@ -102,16 +102,16 @@ impl View {
         self.name_ignored(conv, ignored);
     }
 
-    pub(super) fn tell_words(&mut self, conv: Conv) {
+    pub(super) fn tell_words(&mut self, conv: ConversationId) {
         let words: Vec<&str> = self.words().collect();
         let text = match words.as_slice() {
             [] => "no word calls you but your name; /highlight WORD adds one".to_owned(),
             words => format!("these words call you: {}", words.join(", ")),
         };
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
     }
 
-    pub(super) fn highlight(&mut self, conv: Conv, word: String, switch: Switch) {
+    pub(super) fn highlight(&mut self, conv: ConversationId, word: String, switch: Switch) {
         let text = match switch {
             Switch::On => format!("{word:?} calls you now, on all your devices"),
             Switch::Off => format!("{word:?} calls you no more"),
@@ -119,7 +119,7 @@ impl View {
         self.set(conv, Setting::Word(word), switch, text);
     }
 
-    fn set(&mut self, conv: Conv, what: Setting, to: Switch, text: String) {
+    fn set(&mut self, conv: ConversationId, what: Setting, to: Switch, text: String) {
         self.ask_feature(conv, Asked::Done(text), &Set { what, to });
     }
 }

@@ -1,10 +1,9 @@
 //! What is typed about people and accounts, in any face: where I am logged in, another password, who somebody is, and
 //! what the cluster's owner does. Most of it takes two questions to a server: who it is about, and the matter itself.
 
-use chatty_core::chat::features::devices::{Device, Devices, TakeBack, Whose};
+use chatty_core::chat::features::devices::{Devices, TakeBack};
 use chatty_core::chat::features::free::FreeName;
 use chatty_core::chat::features::password::ChangePassword;
-use chatty_core::chat::features::people::State;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::client::{Answer, Ask};
 use chatty_core::event::Rank;
@@ -16,7 +15,7 @@ use crate::affairs::places::Care;
 use crate::asked::Asked;
 use crate::grammar::{person, place, split};
 use crate::lists::{listed, people};
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, DeviceSummary, EntryKind, Presence};
 use crate::view::View;
 
 const DAY_MS: u64 = 86_400_000;
@@ -96,7 +95,7 @@ impl Errand {
 }
 
 impl View {
-    pub(crate) fn run_errand(&mut self, front: Conv, errand: Errand) {
+    pub(crate) fn run_errand(&mut self, front: ConversationId, errand: Errand) {
         if let Errand::Password(typed) = errand {
             return self.type_password(front, typed);
         }
@@ -107,7 +106,7 @@ impl View {
     }
 
     /// Who that is, or which devices there are, is known.
-    pub(crate) fn on_errand(&mut self, conv: Conv, errand: Errand, answer: Answer) {
+    pub(crate) fn on_errand(&mut self, conv: ConversationId, errand: Errand, answer: Answer) {
         let person = match answer {
             Answer::Who(found) => found.people.into_iter().next(),
             _ => None,
@@ -125,8 +124,8 @@ impl View {
                 self.ask_feature(conv, Asked::Done(text), &FreeName { account });
             }
             (Errand::Appoint(_, None), Some(person)) => match conv {
-                Conv::Room(room) => self.appoint(conv, room, &person),
-                Conv::Person(_) => self.no_room(conv),
+                ConversationId::Room(room) => self.appoint(conv, room, &person),
+                ConversationId::Person(_) => self.no_room(conv),
             },
             (Errand::Appoint(_, Some(room)), Some(person)) => {
                 self.look_after(conv, Care::Appoint(person, room));
@@ -137,23 +136,23 @@ impl View {
     }
 
     /// Tells who and where somebody is. His account stays the same, whatever he is called.
-    fn tell_whois(&mut self, conv: Conv, mut person: Participant) {
+    fn tell_whois(&mut self, conv: ConversationId, mut person: Participant) {
         let there = self.conversations.get(&conv).map(|c| c.crowd.people.as_slice());
         let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
         let mut why = "";
         if let Some(there) = there {
-            person.rank = there.rank;
-            if let State::Away { why: told, .. } = &there.state {
+            person.rank = there.role.into();
+            if let Presence::Away { reason: told, .. } = &there.presence {
                 why = told.as_str();
             }
         }
         let why = if why.is_empty() { String::new() } else { format!("; away: {why}") };
         let account = person.account;
         let text = format!("{}{why}\naccount {account}", people(vec![person]).trim_start());
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
     }
 
-    fn tell_devices(&mut self, conv: Conv) {
+    fn tell_devices(&mut self, conv: ConversationId) {
         let (devices, now_ms) = (&self.affairs.devices, self.clock_ms());
         let text = if devices.is_empty() {
             "your account is on this device alone; /register NAME PASS keeps it".to_owned()
@@ -161,11 +160,11 @@ impl View {
             let all = listed(devices.iter().map(|device| line(device, now_ms)), devices.len());
             format!("you are logged in on:\n{all}\n/logout DEVICE ends that on one of them")
         };
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
     }
 
     /// Logs out the device that is called so, or the only one with these letters in its name.
-    fn log_out(&mut self, conv: Conv, typed: &str) {
+    fn log_out(&mut self, conv: ConversationId, typed: &str) {
         match self.device_called(typed) {
             Some((device, name)) => {
                 let text = format!("{name} needs the password now");
@@ -189,7 +188,7 @@ impl View {
     }
 
     /// Another password, a step at a time: each may have blanks in it, so two do not fit on a line.
-    fn type_password(&mut self, conv: Conv, typed: Option<Secret>) {
+    fn type_password(&mut self, conv: ConversationId, typed: Option<Secret>) {
         let (next, text) = match (std::mem::take(&mut self.affairs.begun), typed) {
             (_, None) => {
                 (Begun::Nothing, "first the password you have; it shows as dots".to_owned())
@@ -206,11 +205,11 @@ impl View {
             }
             (Begun::New { .. }, Some(_)) => {
                 let text = "these are two different passwords, and nothing was changed";
-                return self.tell(conv, Kind::Trouble, format!("{text}; /password begins anew"));
+                return self.tell(conv, EntryKind::Error, format!("{text}; /password begins anew"));
             }
         };
         self.affairs.begun = next;
-        self.tell(conv, Kind::Answer, text);
+        self.tell(conv, EntryKind::Info, text);
         if self.draft().is_empty() {
             // So that nothing typed next is said.
             self.set_draft("/password ".to_owned());
@@ -218,12 +217,12 @@ impl View {
     }
 }
 
-fn line(device: &Device, now_ms: u64) -> String {
-    let since = match (device.whose, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
-        (Whose::This, _) => "this one".to_owned(),
-        (Whose::Other, 0) => "since today".to_owned(),
-        (Whose::Other, 1) => "for a day".to_owned(),
-        (Whose::Other, days) => format!("for {days} days"),
+fn line(device: &DeviceSummary, now_ms: u64) -> String {
+    let since = match (device.is_current, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
+        (true, _) => "this one".to_owned(),
+        (false, 0) => "since today".to_owned(),
+        (false, 1) => "for a day".to_owned(),
+        (false, days) => format!("for {days} days"),
     };
     format!("  {}, {since}", device.name)
 }

@@ -2,7 +2,7 @@
 //! everybody has left. He may know a room from this list alone, so he can name it here.
 
 use chatty_core::chat::features::appoint::Appoint;
-use chatty_core::chat::features::census::{PeopleOfCluster, Place, TOLD_MAX};
+use chatty_core::chat::features::census::{PeopleOfCluster, TOLD_MAX};
 use chatty_core::chat::features::names::DeleteRoom;
 use chatty_core::event::Rank;
 use chatty_core::id::RoomId;
@@ -11,7 +11,7 @@ use chatty_core::types::name::fold;
 
 use crate::asked::Asked;
 use crate::lists::listed;
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind, RoomSummary};
 use crate::view::View;
 
 /// What to do with the rooms, which come piece by piece.
@@ -37,19 +37,19 @@ impl Care {
 
 impl View {
     /// Goes through the rooms of the cluster.
-    pub(crate) fn look_after(&mut self, conv: Conv, care: Care) {
+    pub(crate) fn look_after(&mut self, conv: ConversationId, care: Care) {
         self.affairs.rooms.clear();
         let first = PeopleOfCluster::Rooms(RoomId::new(0));
         self.ask_feature(conv, Asked::Places { care, behind: 0 }, &first);
     }
 
     /// More rooms have come: those after the first `behind`.
-    pub(crate) fn on_places(&mut self, conv: Conv, care: Care, behind: usize) {
+    pub(crate) fn on_places(&mut self, conv: ConversationId, care: Care, behind: usize) {
         let rooms = &self.affairs.rooms;
         let is_it =
-            |place: &&Place| care.room().is_some_and(|room| fold(&place.name) == fold(room));
-        let found = rooms.iter().find(is_it).map(|place| place.room);
-        let (count, last) = (rooms.len(), rooms.last().map(|place| place.room));
+            |place: &&RoomSummary| care.room().is_some_and(|room| fold(&place.name) == fold(room));
+        let found = rooms.iter().find(is_it).map(|place| place.id);
+        let (count, last) = (rooms.len(), rooms.last().map(|place| place.id));
         match (care, found, last) {
             (Care::Appoint(person, _), Some(room), _) => self.appoint(conv, room, &person),
             (Care::Delete(name), Some(room), _) => {
@@ -62,37 +62,37 @@ impl View {
             }
             (Care::List, ..) => self.tell_places(conv),
             (Care::Appoint(_, name) | Care::Delete(name), ..) => {
-                self.tell(conv, Kind::Trouble, format!("there is no room {name}"));
+                self.tell(conv, EntryKind::Error, format!("there is no room {name}"));
             }
         }
     }
 
-    pub(crate) fn appoint(&mut self, conv: Conv, room: RoomId, person: &Participant) {
+    pub(crate) fn appoint(&mut self, conv: ConversationId, room: RoomId, person: &Participant) {
         let text = format!("{} is op there now", person.nick);
         let appoint = Appoint { room, account: person.account, rank: Rank::Op };
         self.ask_feature(conv, Asked::Done(text), &appoint);
     }
 
     /// Those without ops come first.
-    fn tell_places(&mut self, conv: Conv) {
-        let mut rooms: Vec<&Place> = self.affairs.rooms.iter().collect();
-        rooms.sort_by_cached_key(|place| (place.ops > 0, fold(&place.name)));
+    fn tell_places(&mut self, conv: ConversationId) {
+        let mut rooms: Vec<&RoomSummary> = self.affairs.rooms.iter().collect();
+        rooms.sort_by_cached_key(|place| (place.moderators > 0, fold(&place.name)));
         let mut text = listed(rooms.iter().map(|place| line(place)), rooms.len());
-        if rooms.first().is_some_and(|place| place.ops == 0) {
+        if rooms.first().is_some_and(|place| place.moderators == 0) {
             text.push_str(
                 "\n/appoint NICK ROOM has a member look after it, /delete ROOM takes it away",
             );
         }
-        self.tell(conv, Kind::Answer, format!("all rooms of the cluster:\n{text}"));
+        self.tell(conv, EntryKind::Info, format!("all rooms of the cluster:\n{text}"));
     }
 }
 
-fn line(Place { name, members, ops, .. }: &Place) -> String {
+fn line(RoomSummary { name, members, moderators, .. }: &RoomSummary) -> String {
     let members = match members {
         0 => return format!("  {name}, nobody is in it"),
         1 => "1 member".to_owned(),
         _ => format!("{members} members"),
     };
-    let ops = if *ops == 0 { ", nobody looks after it" } else { "" };
+    let ops = if *moderators == 0 { ", nobody looks after it" } else { "" };
     format!("  {name}, {members}{ops}")
 }

@@ -11,14 +11,14 @@ fn key(at: u64) -> Key {
 
 fn entry(id: u64, mid: Option<u128>) -> Entry {
     Entry {
-        id: LineId(id),
-        kind: Kind::Said,
+        id: EntryId(id),
+        kind: EntryKind::Message,
         who: Some((ANN, "ann".into())),
         mid: mid.map(Mid::new),
         key: None,
         time_ms: 0,
         text: String::new(),
-        state: State::Safe,
+        state: DeliveryState::Replicated,
         names_me: false,
     }
 }
@@ -64,10 +64,13 @@ fn a_note_stays_behind_the_line_it_followed() {
 #[test]
 fn a_window_tells_what_is_above_and_below_it() {
     let lines = lines(9);
-    let window = lines.window(3, Some(LineId(5)), |entry| entry.id != LineId(4));
-    assert_eq!((ids(&window), window.older, window.newer), (vec![2, 3, 5], Older::Here, 4));
+    let window = lines.window(3, Some(EntryId(5)), |entry| entry.id != EntryId(4));
+    assert_eq!(
+        (ids(&window), window.older, window.newer),
+        (vec![2, 3, 5], HistoryState::Loaded, 4)
+    );
     let window = lines.window(9, None, |_| true);
-    assert_eq!((window.older, window.newer), (Older::Perhaps, 0));
+    assert_eq!((window.older, window.newer), (HistoryState::Unloaded, 0));
 }
 
 #[test]

@@ -10,7 +10,7 @@ use super::View;
 use crate::asked::Asked;
 use crate::conversation::joined;
 use crate::grammar::password_at;
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind};
 
 /// Most lines that are entered ahead. Others stay in the box.
 const ENTERED_MAX: usize = 32;
@@ -84,7 +84,7 @@ impl View {
 
     /// Whether something will be said as soon as its receiver is known.
     pub fn has_more_to_say(&self) -> bool {
-        let begins = |(_, asked): &(Conv, Asked)| matches!(asked, Asked::Person(Some(_)));
+        let begins = |(_, asked): &(ConversationId, Asked)| matches!(asked, Asked::Person(Some(_)));
         let is_entered = self.ahead.as_ref().is_some_and(|ahead| !ahead.entered.is_empty());
         is_entered || self.asked.values().any(begins)
     }
@@ -105,7 +105,7 @@ impl View {
     }
 
     /// What was asked for is there: its person is taken to it, and what was typed ahead is said.
-    pub(crate) fn arrive(&mut self, conv: Conv, ahead: Ahead) {
+    pub(crate) fn arrive(&mut self, conv: ConversationId, ahead: Ahead) {
         self.go(conv);
         if self.front != Some(conv) {
             return self.not_found(ahead);
@@ -130,7 +130,7 @@ impl View {
         let half = self.draft().to_owned();
         if !half.is_empty() && password_at(&more).is_some() {
             // Behind other text the password would be said.
-            self.tell_front(Kind::Answer, format!("this was half said here: {half}"));
+            self.tell_front(EntryKind::Info, format!("this was half said here: {half}"));
             return self.set_draft(more);
         }
         self.set_draft(joined(half, more));
@@ -151,7 +151,7 @@ impl View {
             }
             // He went elsewhere, and typed nothing ahead.
             (None, Some(text)) => {
-                self.tell_front(Kind::Trouble, format!("this was not sent: {text}"));
+                self.tell_front(EntryKind::Error, format!("this was not sent: {text}"));
             }
             (None, None) => {}
         }
@@ -183,7 +183,7 @@ impl View {
                 Awaits::Login(_) => "while you logged in".to_owned(),
             };
             let text = format!("what you typed {when} was not sent: {}", typed.trim());
-            self.tell_front(Kind::Trouble, text);
+            self.tell_front(EntryKind::Error, text);
         }
     }
 }

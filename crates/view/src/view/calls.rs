@@ -4,14 +4,14 @@ use chatty_core::chat::features::settings::{SETTINGS_MAX, Setting};
 use chatty_core::id::AccountId;
 use chatty_core::time::Key;
 
-use super::{Call, Output, View};
+use super::{Notification, Output, View};
 use crate::conversation::room_of;
-use crate::screen::Conv;
+use crate::model::ConversationId;
 use crate::text::{Callers, calls, spans};
 
 impl View {
     /// Tells of a line that calls, once, if nobody sees it.
-    pub(super) fn call(&mut self, conv: Conv, key: Key, who: String, text: String) {
+    pub(super) fn call(&mut self, conv: ConversationId, key: Key, who: String, text: String) {
         if self.is_seen(conv) {
             return;
         }
@@ -21,17 +21,23 @@ impl View {
         }
         conversation.called_at = Some(key);
         let name = conversation.name.clone();
-        self.outputs.push_back(Output::Notify(Call { conv, name, who, text }));
+        self.outputs.push_back(Output::Notify(Notification {
+            conversation: conv,
+            name,
+            author: who,
+            text,
+        }));
     }
 
-    pub(crate) fn is_muted(&self, conv: Conv) -> bool {
+    pub(crate) fn is_muted(&self, conv: ConversationId) -> bool {
         let room = room_of(conv, self.me());
         self.settings.binary_search(&Setting::Muted(room)).is_ok()
     }
 
     /// Whether lines there are no news: it is muted, or with somebody who is ignored.
-    pub(crate) fn is_quiet(&self, conv: Conv) -> bool {
-        let is_ignored = matches!(conv, Conv::Person(account) if self.is_ignored(account));
+    pub(crate) fn is_quiet(&self, conv: ConversationId) -> bool {
+        let is_ignored =
+            matches!(conv, ConversationId::Person(account) if self.is_ignored(account));
         is_ignored || self.is_muted(conv)
     }
 

@@ -8,7 +8,7 @@ use chatty_core::id::AccountId;
 use super::{Output, View};
 use crate::grammar::password_at;
 use crate::kept::{Kept, Names};
-use crate::screen::Conv;
+use crate::model::ConversationId;
 
 /// How soon a changed draft is kept.
 const KEEP_AFTER: Duration = Duration::from_secs(1);
@@ -50,7 +50,7 @@ impl View {
             self.front = Some(conv);
         }
         for room in kept.names.rooms {
-            if let Some(conversation) = self.conversations.get_mut(&Conv::Room(room)) {
+            if let Some(conversation) = self.conversations.get_mut(&ConversationId::Room(room)) {
                 conversation.has_its_id = true;
             }
         }
@@ -60,7 +60,8 @@ impl View {
             }
         }
         for (account, name) in kept.names.people {
-            if let Some(conversation) = self.conversations.get_mut(&Conv::Person(account)) {
+            if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
+            {
                 conversation.name = name;
             }
         }
@@ -73,14 +74,14 @@ impl View {
     /// Has all drafts kept at once, for a program that ends.
     pub fn keep(&mut self) {
         self.keep_at = None;
-        let name = |conv: &Conv| self.conversations.get(conv).map(|c| c.name.clone());
+        let name = |conv: &ConversationId| self.conversations.get(conv).map(|c| c.name.clone());
         let front = self.front.and_then(|front| Some((front, name(&front)?)));
         // A password that is being typed is not kept.
         let is_kept = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
         let drafts = self.conversations.iter().filter(|(_, c)| is_kept(&c.draft));
         let drafts = drafts.map(|(conv, c)| (*conv, c.name.clone(), c.draft.clone())).collect();
         let rooms = self.conversations.iter().filter_map(|(conv, c)| match conv {
-            Conv::Room(room) if self.front == Some(*conv) || is_kept(&c.draft) => {
+            ConversationId::Room(room) if self.front == Some(*conv) || is_kept(&c.draft) => {
                 c.has_its_id.then_some(*room)
             }
             _ => None,
@@ -95,11 +96,13 @@ impl View {
     /// Those with whom I talked last, and their names.
     fn people_kept(&self) -> Vec<(AccountId, String)> {
         let all = self.conversations.iter().map(|(conv, c)| (c.visited, *conv));
-        let mut all: Vec<(u64, Conv)> = all.collect();
+        let mut all: Vec<(u64, ConversationId)> = all.collect();
         all.sort_unstable();
         let people = all.into_iter().rev().filter_map(|(_, conv)| match conv {
-            Conv::Person(account) => Some((account, self.conversations.get(&conv)?.name.clone())),
-            Conv::Room(_) => None,
+            ConversationId::Person(account) => {
+                Some((account, self.conversations.get(&conv)?.name.clone()))
+            }
+            ConversationId::Room(_) => None,
         });
         people.take(PEOPLE_MAX).collect()
     }
@@ -109,7 +112,7 @@ impl View {
 #[cfg(chatty_bugs)]
 impl View {
     /// The draft in front goes along to the next conversation.
-    pub(super) fn take_draft_along(&mut self, to: Conv) {
+    pub(super) fn take_draft_along(&mut self, to: ConversationId) {
         let is_on = chatty_core::bugs::is_on(chatty_core::bugs::Bug::DraftFollows);
         let Some(from) = self.front.filter(|from| is_on && *from != to) else { return };
         let draft = self.conversations.get_mut(&from).map(|c| std::mem::take(&mut c.draft));

@@ -7,7 +7,7 @@ use chatty_core::session::{CloseMode, Mode, check_room};
 use super::{CONVERSATIONS_MAX, Following, PAGE, View};
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing};
-use crate::screen::{Conv, Kind};
+use crate::model::{ConversationId, EntryKind};
 use crate::timeline::{Keep, LINES_ASIDE_MAX};
 
 /// Most rooms whose lines come by themselves. For the others the list tells what is new.
@@ -15,8 +15,8 @@ const OPEN_MAX: usize = 32;
 
 impl View {
     /// Goes to a conversation of the list, or to somebody who is seen in the one in front.
-    pub(crate) fn go_to(&mut self, conv: Conv) {
-        if let Conv::Person(account) = conv
+    pub(crate) fn go_to(&mut self, conv: ConversationId) {
+        if let ConversationId::Person(account) = conv
             && account != self.me()
             && !self.conversations.contains_key(&conv)
             && let Some(nick) = self.nick_seen(account)
@@ -39,7 +39,7 @@ impl View {
     }
 
     /// Puts a conversation in front. Only its person does that, and the program once, at the beginning.
-    pub(crate) fn go(&mut self, conv: Conv) {
+    pub(crate) fn go(&mut self, conv: ConversationId) {
         self.visits += 1;
         self.back_to = None;
         let visits = self.visits;
@@ -67,7 +67,7 @@ impl View {
     }
 
     /// Its person went elsewhere. If he was put out of a room, it was in the list only to tell him why.
-    fn put_aside(&mut self, conv: Conv) {
+    fn put_aside(&mut self, conv: ConversationId) {
         let is_used = self.is_used(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         conversation.lines.trim(LINES_ASIDE_MAX, Keep::Newest);
@@ -78,37 +78,38 @@ impl View {
     }
 
     /// Has the lines of a conversation sent, if they are not yet.
-    pub(crate) fn open(&mut self, conv: Conv) {
+    pub(crate) fn open(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         if conversation.standing != Standing::Listed {
             return;
         }
         conversation.standing = Standing::Opening;
         match conv {
-            Conv::Room(room) => {
+            ConversationId::Room(room) => {
                 let (room, mode) = (conversation.said(room), conversation.mode);
                 self.close_idle();
                 let ask = Ask::Open { room, last: PAGE, mode };
                 self.ask(conv, Asked::Open, ask);
             }
-            Conv::Person(_) => self.read_page(conv, None),
+            ConversationId::Person(_) => self.read_page(conv, None),
         }
     }
 
     /// Closes the rooms that were not in front for the longest time.
     fn close_idle(&mut self) {
-        let is_open = |(conv, c): &(&Conv, &Conversation)| {
-            matches!(conv, Conv::Room(_))
+        let is_open = |(conv, c): &(&ConversationId, &Conversation)| {
+            matches!(conv, ConversationId::Room(_))
                 && c.standing == Standing::Open
                 && Some(**conv) != self.front
         };
-        let mut open: Vec<(u64, Conv)> =
+        let mut open: Vec<(u64, ConversationId)> =
             self.conversations.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
         open.sort_unstable();
         // Somebody may go through many while no server answers. Then all are opened at once.
         let over = (open.len() + 1).saturating_sub(OPEN_MAX);
         for (_, conv) in open.into_iter().take(over) {
-            let (Conv::Room(room), Some(conversation)) = (conv, self.conversations.get_mut(&conv))
+            let (ConversationId::Room(room), Some(conversation)) =
+                (conv, self.conversations.get_mut(&conv))
             else {
                 return;
             };
@@ -128,7 +129,7 @@ impl View {
             }
             return self.open(front);
         }
-        let first = |(conv, c): &(&Conv, &Conversation)| {
+        let first = |(conv, c): &(&ConversationId, &Conversation)| {
             (std::cmp::Reverse(c.news.calls), std::cmp::Reverse(c.news.unread), **conv)
         };
         match self.conversations.iter().min_by_key(first).map(|(conv, _)| *conv) {
@@ -156,7 +157,7 @@ impl View {
     pub(crate) fn go_room(&mut self, name: &str) {
         self.give_up_ahead();
         if let Err(why) = check_room(name) {
-            return self.tell_front(Kind::Trouble, why);
+            return self.tell_front(EntryKind::Error, why);
         }
         let conv = self.room_called(name);
         self.stop_leaving(conv);
@@ -174,7 +175,7 @@ impl View {
     }
 
     /// Somebody who goes back to a room before he has left it joins it again. The answer to the leaving is ignored.
-    fn stop_leaving(&mut self, conv: Conv) {
+    fn stop_leaving(&mut self, conv: ConversationId) {
         for (of, asked) in self.asked.values_mut() {
             if *of == conv && *asked == Asked::Leave {
                 *asked = Asked::Nothing;
@@ -196,7 +197,7 @@ impl View {
     /// Once it is known that nothing is new any more, goes back to where its person was before.
     pub(crate) fn go_to_news(&mut self) {
         let with_news = self.conversations.iter().filter(|(conv, c)| {
-            let calls_all_the_same = matches!(conv, Conv::Room(_)) && c.news.calls > 0;
+            let calls_all_the_same = matches!(conv, ConversationId::Room(_)) && c.news.calls > 0;
             c.news.unread > 0
                 && self.front != Some(**conv)
                 && (calls_all_the_same || !self.is_quiet(**conv))
@@ -213,7 +214,7 @@ impl View {
     }
 
     /// Goes to where its person was last before that conversation, which is gone or being left.
-    pub(crate) fn go_from(&mut self, left: Conv) {
+    pub(crate) fn go_from(&mut self, left: ConversationId) {
         let others = self.conversations.iter().filter(|(conv, _)| **conv != left);
         let last = others.max_by_key(|(_, c)| c.visited);
         if let Some(conv) = last.map(|(conv, _)| *conv) {
@@ -221,18 +222,20 @@ impl View {
         }
     }
 
-    pub(crate) fn leave(&mut self, conv: Conv) {
+    pub(crate) fn leave(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else {
             let text = "that is not in your list, so there is nothing to leave";
-            return self.tell_front(Kind::Trouble, text.into());
+            return self.tell_front(EntryKind::Error, text.into());
         };
         let front = self.front;
         match conv {
-            Conv::Room(_) if self.conversations.len() == 1 && conv == self.landing_room() => {
+            ConversationId::Room(_)
+                if self.conversations.len() == 1 && conv == self.landing_room() =>
+            {
                 let text = "there is nowhere else to go yet: /join another room first, or /quit";
-                self.tell_front(Kind::Trouble, text.into());
+                self.tell_front(EntryKind::Error, text.into());
             }
-            Conv::Room(room) if self.out_of(conv).is_none() => {
+            ConversationId::Room(room) if self.out_of(conv).is_none() => {
                 let room = conversation.said(room);
                 self.ask(conv, Asked::Leave, Ask::Close { room, mode: CloseMode::Leave });
                 // At once, or else what is typed until the answer comes would be gone with the room.
@@ -241,7 +244,7 @@ impl View {
                 }
             }
             _ => {
-                if let Conv::Person(account) = conv
+                if let ConversationId::Person(account) = conv
                     && self.taken_off.len() < CONVERSATIONS_MAX
                 {
                     self.taken_off.insert(account);
@@ -257,7 +260,7 @@ impl View {
     }
 
     /// A room is left. A draft that was begun there meanwhile is kept, and is said in no other room.
-    pub(crate) fn was_left(&mut self, conv: Conv) {
+    pub(crate) fn was_left(&mut self, conv: ConversationId) {
         let front = self.front;
         let conversation = self.conversations.get_mut(&conv);
         let written = conversation.filter(|c| front == Some(conv) && !c.draft.is_empty());
@@ -266,12 +269,12 @@ impl View {
         if !matches!(conversation.standing, Standing::Out(_)) {
             conversation.standing = Standing::Out("you left this room".to_owned());
             let text = format!("you left {0}. /join {0} brings you back.", conversation.name);
-            self.tell(conv, Kind::Trouble, text);
+            self.tell(conv, EntryKind::Error, text);
         }
     }
 
     /// A conversation is gone. Its person goes back to the one before, or if there is none, to the landing.
-    pub(crate) fn take_away(&mut self, conv: Conv) {
+    pub(crate) fn take_away(&mut self, conv: ConversationId) {
         self.forget(conv);
         if self.front == Some(conv) {
             self.front = None;
@@ -282,7 +285,7 @@ impl View {
         }
     }
 
-    fn landing_room(&self) -> Conv {
+    fn landing_room(&self) -> ConversationId {
         self.room_called(&self.landing)
     }
 }

@@ -13,12 +13,11 @@ use chatty_core::event::Body;
 use chatty_core::session::Fact;
 
 use super::{Following, View};
-use crate::affairs::{Affairs, Outcome};
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing};
 use crate::line;
 use crate::lists;
-use crate::screen::{Conv, Kind};
+use crate::model::{AccountState, ConversationId, EntryKind, RequestStatus};
 use crate::timeline::{Entry, LINES_ASIDE_MAX, LINES_MAX};
 use crate::trouble;
 
@@ -31,8 +30,8 @@ impl View {
                 if before.is_some_and(|before| before != attached.account) {
                     self.begin_anew();
                 }
-                if self.affairs.outcome == Outcome::LogsIn {
-                    self.affairs.outcome = Outcome::Done;
+                if self.affairs.status == RequestStatus::LoggingIn {
+                    self.affairs.status = RequestStatus::Done;
                 }
                 self.following = Following::Asked;
                 let front = self.ask_what_there_is();
@@ -52,7 +51,7 @@ impl View {
             ClientEvent::Unreachable { addr, why } => self.troubles.add(&addr, &why),
             ClientEvent::Held { server, why } => {
                 self.troubles.add(server.as_str(), &why);
-                self.tell_front(Kind::Trouble, trouble::held(server.as_str(), &why));
+                self.tell_front(EntryKind::Error, trouble::held(server.as_str(), &why));
             }
             ClientEvent::Line { line, .. } | ClientEvent::Direct { line, .. } => {
                 self.on_line(&line);
@@ -63,13 +62,13 @@ impl View {
             ClientEvent::Failed { ticket, failure } => self.on_failed(ticket, &failure),
             ClientEvent::RoomClosed(closed) => self.on_closed(&closed),
             ClientEvent::Named { nick, taken } => {
-                self.tell_front(Kind::Answer, lists::named(&nick, taken.as_deref()));
+                self.tell_front(EntryKind::Info, lists::named(&nick, taken.as_deref()));
             }
-            ClientEvent::Notice(why) if self.affairs.outcome == Outcome::LogsIn => {
-                self.affairs.outcome = Outcome::Failed(why);
+            ClientEvent::Notice(why) if self.affairs.status == RequestStatus::LoggingIn => {
+                self.affairs.status = RequestStatus::Failed(why);
             }
             ClientEvent::Notice(text) | ClientEvent::Unkept(text) => {
-                self.tell_front(Kind::Trouble, text);
+                self.tell_front(EntryKind::Error, text);
             }
             ClientEvent::Ended(why) => {
                 self.troubles.ended(why.map(|why| why.to_string()).unwrap_or_default());
@@ -87,7 +86,8 @@ impl View {
         self.taken_off.clear();
         (self.front, self.away) = (None, None);
         self.end_ahead();
-        self.affairs = Affairs { outcome: self.affairs.outcome.clone(), ..Affairs::default() };
+        self.affairs =
+            AccountState { status: self.affairs.status.clone(), ..AccountState::default() };
         self.settings.clear();
         self.asked.clear();
         self.saying.clear();
@@ -100,9 +100,13 @@ impl View {
             self.on_mine(mine);
         } else if let Some(people) = People::read(fact) {
             self.see_myself(&people);
-            if let Some(conversation) = self.conversations.get_mut(&Conv::Room(people.room)) {
+            if let Some(conversation) =
+                self.conversations.get_mut(&ConversationId::Room(people.room))
+            {
                 let People { count, here, people, .. } = people;
-                conversation.crowd = crate::screen::Crowd { count, here, people };
+                let people = people.into_iter().map(Into::into).collect();
+                conversation.crowd =
+                    crate::model::MemberList { total: count, online: here, people };
             }
         } else if let Some(Settings { mut settings }) = Settings::read(fact) {
             settings.sort_unstable();
@@ -112,7 +116,8 @@ impl View {
         } else if let Some(is) = RoomIs::read(fact) {
             self.on_room_is(is);
         } else if let Some(pinned) = Pinned::read(fact)
-            && let Some(conversation) = self.conversations.get_mut(&Conv::Room(pinned.room))
+            && let Some(conversation) =
+                self.conversations.get_mut(&ConversationId::Room(pinned.room))
         {
             conversation.pins = pinned.lines;
         } else {
@@ -137,14 +142,16 @@ impl View {
         // While nobody sees the page, its lowest line does not count: who comes back finds the newest ones.
         let lowest = self.lowest.filter(|_| self.is_seen(conv));
         let conversation = match conv {
-            Conv::Room(room) if !self.conversations.contains_key(&conv) => {
+            ConversationId::Room(room) if !self.conversations.contains_key(&conv) => {
                 // Opened by a program beside this view, or else a room that was just closed.
                 let Some(name) = self.client.room_name(room).map(str::to_owned) else { return };
                 self.conversation(conv, &name)
             }
-            Conv::Room(_) => self.conversation(conv, ""),
-            Conv::Person(other) if other == line.event.actor => self.conversation(conv, &nick),
-            Conv::Person(_) => self.conversation(conv, &other_nick(line)),
+            ConversationId::Room(_) => self.conversation(conv, ""),
+            ConversationId::Person(other) if other == line.event.actor => {
+                self.conversation(conv, &nick)
+            }
+            ConversationId::Person(_) => self.conversation(conv, &other_nick(line)),
         };
         if let Some(said) = own.and_then(|ticket| conversation.lines.take_own(ticket)) {
             (entry.id, entry.state) = (said.id, said.state);
@@ -163,8 +170,8 @@ impl View {
             return;
         }
         let is_muted = self.is_muted(conv);
-        let calls =
-            names_me || (!is_muted && (matches!(conv, Conv::Person(_)) || self.has_word(&text)));
+        let calls = names_me
+            || (!is_muted && (matches!(conv, ConversationId::Person(_)) || self.has_word(&text)));
         if self.following == Following::No
             && !self.is_seen(conv)
             && let Some(conversation) = self.conversations.get_mut(&conv)
@@ -177,12 +184,14 @@ impl View {
     }
 
     /// Where a line is shown; `None` for a change of name, which belongs to no room.
-    fn conv_of(&self, line: &chatty_core::session::Line) -> Option<Conv> {
+    fn conv_of(&self, line: &chatty_core::session::Line) -> Option<ConversationId> {
         match line.event.body()? {
-            Body::Direct(direct) if line.event.actor == self.me() => Some(Conv::Person(direct.to)),
-            Body::Direct(_) => Some(Conv::Person(line.event.actor)),
+            Body::Direct(direct) if line.event.actor == self.me() => {
+                Some(ConversationId::Person(direct.to))
+            }
+            Body::Direct(_) => Some(ConversationId::Person(line.event.actor)),
             Body::Nick(_) => None,
-            _ => Some(Conv::Room(line.event.room)),
+            _ => Some(ConversationId::Room(line.event.room)),
         }
     }
 
@@ -190,7 +199,7 @@ impl View {
     fn on_renamed(&mut self, line: &chatty_core::session::Line, entry: Entry) {
         let account = line.event.actor;
         // If the servers tell of a conversation, its name is theirs: this line may be late, with an older name.
-        if let Some(conversation) = self.conversations.get_mut(&Conv::Person(account))
+        if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
             && conversation.told.is_none()
             && let Some(Body::Nick(body)) = line.event.body()
         {
@@ -200,14 +209,14 @@ impl View {
             |c: &Conversation| c.crowd.people.iter().any(|person| person.account == account);
         let Some(front) = self.front else { return };
         let Some(conversation) = self.conversations.get_mut(&front) else { return };
-        if front == Conv::Person(account) || is_there(conversation) {
+        if front == ConversationId::Person(account) || is_there(conversation) {
             conversation.lines.note(Entry { key: None, mid: None, ..entry });
         }
     }
 
     fn on_closed(&mut self, closed: &chatty_core::session::RoomClosed) {
         use chatty_core::session::ClosedWhy;
-        let conv = Conv::Room(closed.room);
+        let conv = ConversationId::Room(closed.room);
         let is_deleted =
             matches!(&closed.why, ClosedWhy::Kicked { reason, .. } if reason == DELETED_WHY);
         let why = match &closed.why {
@@ -223,7 +232,7 @@ impl View {
         conversation.standing = Standing::Out(why.clone());
         let what = if is_deleted { "makes a new one" } else { "brings you back" };
         let text = format!("{why}. /join {} {what}.", closed.name);
-        self.tell(conv, Kind::Trouble, text);
+        self.tell(conv, EntryKind::Error, text);
     }
 }
 
@@ -231,7 +240,7 @@ impl View {
 #[cfg(chatty_bugs)]
 impl View {
     /// The ticket of a line on its way that says the same.
-    fn own_by_text(&self, conv: Conv, text: &str) -> Option<chatty_core::client::Ticket> {
+    fn own_by_text(&self, conv: ConversationId, text: &str) -> Option<chatty_core::client::Ticket> {
         let lines = &self.conversations.get(&conv)?.lines;
         let says = |ticket: &chatty_core::client::Ticket| {
             lines.clone().take_own(*ticket).is_some_and(|entry| entry.text == text)

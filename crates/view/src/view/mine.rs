@@ -8,12 +8,12 @@ use chatty_core::id::RoomId;
 use super::{CONVERSATIONS_MAX, Following, View};
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing, room_of};
-use crate::screen::Conv;
+use crate::model::ConversationId;
 
 impl View {
     /// Asks what this account has, on behalf of the conversation in front, or of the first one to be there.
-    pub(crate) fn ask_what_there_is(&mut self) -> Conv {
-        let front = self.front.unwrap_or(Conv::Room(RoomId::public(&self.landing)));
+    pub(crate) fn ask_what_there_is(&mut self) -> ConversationId {
+        let front = self.front.unwrap_or(ConversationId::Room(RoomId::public(&self.landing)));
         self.ask_feature(front, Asked::Follow, &Follow {});
         self.follow = Ticket(self.last_ticket);
         self.awaited.clear();
@@ -29,13 +29,13 @@ impl View {
         for told in conversations {
             let is_awaited = self.awaited.remove(&told.room);
             let (conv, name) = match &told.with {
-                With::Room { name, .. } => (Conv::Room(told.room), name),
+                With::Room { name, .. } => (ConversationId::Room(told.room), name),
                 With::Person { account, .. }
                     if told.unread == 0 && self.taken_off.contains(account) =>
                 {
                     continue;
                 }
-                With::Person { account, nick } => (Conv::Person(*account), nick),
+                With::Person { account, nick } => (ConversationId::Person(*account), nick),
             };
             self.called(conv, name);
             let conversation = self.conversation(conv, name);
@@ -70,8 +70,8 @@ impl View {
             let Some(newest) = told.newest.filter(|_| is_news) else { continue };
             let calls = match (self.is_quiet(conv), conv) {
                 (false, _) => has_more || self.has_word(&newest.text),
-                (true, Conv::Room(_)) => has_more,
-                (true, Conv::Person(_)) => false,
+                (true, ConversationId::Room(_)) => has_more,
+                (true, ConversationId::Person(_)) => false,
             };
             let is_open =
                 self.conversations.get(&conv).is_some_and(|c| c.standing == Standing::Open);
@@ -89,9 +89,9 @@ impl View {
 
     /// The account does not have these any more, and they leave the list. One that is in front, or has a draft or a
     /// line on its way, stays with nothing new in it.
-    fn take_off(&mut self, is_gone: impl Fn(&Conv, &Conversation) -> bool) {
+    fn take_off(&mut self, is_gone: impl Fn(&ConversationId, &Conversation) -> bool) {
         let all = self.conversations.iter().filter(|(conv, c)| is_gone(conv, c));
-        let gone: Vec<Conv> = all.map(|(conv, _)| *conv).collect();
+        let gone: Vec<ConversationId> = all.map(|(conv, _)| *conv).collect();
         for conv in gone {
             let is_used = self.is_used(conv);
             let Some(conversation) = self.conversations.get_mut(&conv) else { continue };
@@ -105,7 +105,7 @@ impl View {
     }
 
     /// Whether a conversation is in front, or has a draft or a line on its way.
-    pub(super) fn is_used(&self, conv: Conv) -> bool {
+    pub(super) fn is_used(&self, conv: ConversationId) -> bool {
         let has_draft = self.conversations.get(&conv).is_some_and(|c| !c.draft.is_empty());
         has_draft || self.front == Some(conv) || self.saying.values().any(|of| *of == conv)
     }
@@ -126,7 +126,7 @@ impl View {
     fn forget_untold(&mut self) {
         let (follow, me, awaited) = (self.follow, self.me(), self.awaited.clone());
         self.take_off(|conv, c| {
-            let is_open = matches!(conv, Conv::Room(_)) && c.standing == Standing::Open;
+            let is_open = matches!(conv, ConversationId::Room(_)) && c.standing == Standing::Open;
             let is_there = is_open || awaited.contains(&room_of(*conv, me));
             !is_there && c.told.is_some_and(|told| told < follow)
         });
@@ -151,8 +151,9 @@ impl View {
 
     /// Asks for the people of a room, once at each server. If the room was open before, asks for its topic, too: after
     /// a long outage only messages are read again.
-    pub(crate) fn watch(&mut self, conv: Conv) {
-        let (Conv::Room(room), Some(conversation)) = (conv, self.conversations.get_mut(&conv))
+    pub(crate) fn watch(&mut self, conv: ConversationId) {
+        let (ConversationId::Room(room), Some(conversation)) =
+            (conv, self.conversations.get_mut(&conv))
         else {
             return;
         };

@@ -6,10 +6,10 @@ use chatty_core::client::{self, Command};
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
-use super::{Sees, View};
+use super::{View, Visibility};
 use crate::asked::Asked;
 use crate::conversation::room_of;
-use crate::screen::{Conv, LineId};
+use crate::model::{ConversationId, EntryId};
 
 /// How soon the servers are told what was seen, all at once.
 const MARK_AFTER: Duration = Duration::from_millis(300);
@@ -19,13 +19,13 @@ const MARK_AGAIN: Duration = Duration::from_secs(90);
 
 impl View {
     /// Whether somebody sees the last lines of a conversation now.
-    pub(crate) fn is_seen(&self, conv: Conv) -> bool {
-        self.sees == Sees::Somebody && self.front == Some(conv)
+    pub(crate) fn is_seen(&self, conv: ConversationId) -> bool {
+        self.sees == Visibility::Visible && self.front == Some(conv)
     }
 
     /// Somebody looks again, or nobody does any more. Lines that came while nobody looked are new.
-    pub(super) fn look_up(&mut self, sees: Sees) {
-        let is_back = self.sees == Sees::Nobody && sees == Sees::Somebody;
+    pub(super) fn look_up(&mut self, sees: Visibility) {
+        let is_back = self.sees == Visibility::Hidden && sees == Visibility::Visible;
         self.sees = sees;
         let front = self.front.filter(|_| is_back);
         if let Some(conversation) = front.and_then(|front| self.conversations.get_mut(&front))
@@ -38,7 +38,7 @@ impl View {
     }
 
     /// The conversation that is seen, and up to which key all of it was on the screen if that line is the lowest.
-    fn seen_by(&self, lowest: LineId) -> Option<(Conv, Key)> {
+    fn seen_by(&self, lowest: EntryId) -> Option<(ConversationId, Key)> {
         let front = self.front.filter(|front| self.is_seen(*front))?;
         let lines = &self.conversations.get(&front)?.lines;
         Some((front, lines.seen_upto(lowest, |entry| self.is_wanted(entry))?))
@@ -55,7 +55,7 @@ impl View {
     }
 
     /// That line was the lowest on the screen.
-    pub(crate) fn shown(&mut self, id: LineId) {
+    pub(crate) fn shown(&mut self, id: EntryId) {
         self.lowest = Some(id);
         let Some((front, key)) = self.seen_by(id) else { return };
         let Some(conversation) = self.conversations.get_mut(&front) else { return };
@@ -94,7 +94,7 @@ impl View {
         }
         for shown in shown.chunks(chatty_core::session::MARKS_MAX) {
             let ticket = self.ticket();
-            self.asked.insert(ticket, (Conv::Room(RoomId::new(0)), Asked::Look));
+            self.asked.insert(ticket, (ConversationId::Room(RoomId::new(0)), Asked::Look));
             let ask = client::Ask::Mark { shown: shown.to_vec() };
             self.client.handle(now, client::Input::Command(Command::Ask { ticket, ask }));
         }

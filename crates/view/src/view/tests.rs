@@ -31,8 +31,7 @@ use chatty_core::session::{
 use chatty_core::time::{Hlc, Key, Time};
 
 use super::*;
-use crate::screen::{Line, Look, Screen, State};
-use crate::text::plain_of;
+use crate::model::{DeliveryState, Snapshot, TimelineEntry, Viewport};
 
 const ME: AccountId = AccountId::new(1);
 const COOK: AccountId = AccountId::new(2);
@@ -85,8 +84,8 @@ struct Face {
     minor: u16,
 }
 
-fn room(name: &str) -> Conv {
-    Conv::Room(RoomId::public(name))
+fn room(name: &str) -> ConversationId {
+    ConversationId::Room(RoomId::public(name))
 }
 
 /// An open room in which everybody writes.
@@ -171,14 +170,14 @@ impl Face {
         self.pass(1000);
     }
 
-    fn act(&mut self, act: Act) {
-        self.view.handle(self.now(), Input::Act(act));
+    fn act(&mut self, act: Action) {
+        self.view.handle(self.now(), Input::Action(act));
         self.work();
     }
 
     fn types(&mut self, text: &str) {
-        self.act(Act::Draft(text.into()));
-        self.act(Act::Enter);
+        self.act(Action::SetDraft(text.into()));
+        self.act(Action::Submit);
     }
 
     fn item(&mut self, item: Item) {
@@ -206,7 +205,7 @@ impl Face {
                         self.view.handle(self.now(), Input::Net(net));
                     }
                 }
-                Output::Notify(call) => self.calls.push(format!("{}: {}", call.who, call.text)),
+                Output::Notify(call) => self.calls.push(format!("{}: {}", call.author, call.text)),
                 Output::Keep(kept) => self.kept = kept,
                 Output::Net(_) | Output::Changed => {}
             }
@@ -342,12 +341,12 @@ impl Face {
     }
 
     /// Somebody says something; his name for it is `nth`.
-    fn hears(&mut self, conv: Conv, who: AccountId, text: &str, mid: Mid) {
+    fn hears(&mut self, conv: ConversationId, who: AccountId, text: &str, mid: Mid) {
         self.seq += 1;
         let (nick, text) = (if who == ME { "bosun" } else { "cook" }.to_owned(), text.to_owned());
         let (room, body): (RoomId, Body) = match conv {
-            Conv::Room(room) => (room, Msg { nick, text }.into()),
-            Conv::Person(other) => {
+            ConversationId::Room(room) => (room, Msg { nick, text }.into()),
+            ConversationId::Person(other) => {
                 let to = if who == ME { other } else { ME };
                 let body = Direct { nick, to, to_nick: "x".into(), text };
                 (RoomId::direct(ME, other), body.into())
@@ -373,17 +372,17 @@ impl Face {
         asked.map(|(_, what)| postcard::from_bytes(what).unwrap()).collect()
     }
 
-    fn screen(&self) -> Screen {
-        self.view.show(&Look { lines: 20, upto: None })
+    fn screen(&self) -> Snapshot {
+        self.view.snapshot(&Viewport::new(20, None))
     }
 
-    fn lines(&self) -> Vec<(String, State)> {
-        let lines = self.screen().front.unwrap().lines;
-        lines.iter().map(|line| (words(line), line.state.clone())).collect()
+    fn lines(&self) -> Vec<(String, DeliveryState)> {
+        let lines = self.screen().active.unwrap().entries;
+        lines.iter().map(|line| (words(line), line.delivery.clone())).collect()
     }
 
     fn list(&self) -> Vec<(String, u8, u8)> {
-        self.screen().list.into_iter().map(|e| (e.name, e.unread, e.calls)).collect()
+        self.screen().conversations.into_iter().map(|e| (e.name, e.unread, e.mentions)).collect()
     }
 }
 
@@ -404,8 +403,8 @@ fn from_cook(at: u64) -> Sent {
     Sent { origin: Origin::new(9), event: Arc::new(event) }
 }
 
-fn words(line: &Line) -> String {
-    plain_of(&line.text)
+fn words(line: &TimelineEntry) -> String {
+    line.plain_text()
 }
 
 fn refused(request: RequestId, code: Code) -> Item {

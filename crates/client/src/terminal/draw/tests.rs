@@ -4,7 +4,10 @@
 use chatty_core::chat::features::people::{Person, State as Where};
 use chatty_core::event::Rank;
 use chatty_core::id::{AccountId, RoomId, Slot};
-use chatty_view::{Crowd, Entry, Front, Kind, Line, LineId, Older, ServerSeen, Span, State, Who};
+use chatty_view::{
+    ActiveConversation, Author, ConversationSummary, DeliveryState, EntryId, EntryKind,
+    HistoryState, Member, MemberList, Presence, Role, ServerStatus, TextSpan, TimelineEntry,
+};
 use jiff::tz::TimeZone;
 use ratatui::buffer::CellWidth as _;
 use ratatui::layout::Position;
@@ -54,7 +57,7 @@ fn snapshot(name: &str, buffer: &Buffer) {
 /// Draws a screen, and gives what is seen and where.
 fn drawn<'a>(
     size: (u16, u16),
-    screen: &Screen,
+    screen: &Snapshot,
     change: impl FnOnce(&mut Own<'a>),
 ) -> (Buffer, Drawn) {
     painted(size, screen, &Theme { links: Links::Plain, ..Theme::DARK }, change)
@@ -62,7 +65,7 @@ fn drawn<'a>(
 
 fn painted<'a>(
     size: (u16, u16),
-    screen: &Screen,
+    screen: &Snapshot,
     theme: &Theme,
     change: impl FnOnce(&mut Own<'a>),
 ) -> (Buffer, Drawn) {
@@ -95,56 +98,69 @@ fn account(nick: &str) -> AccountId {
     AccountId::new(nick.bytes().fold(0u128, |sum, byte| sum * 256 + u128::from(byte)))
 }
 
-fn text(text: &str) -> Span {
-    Span::Text(text.to_owned())
+fn text(text: &str) -> TextSpan {
+    TextSpan::Text(text.to_owned())
 }
 
 /// A line said at this time on that Friday; the lines of a screen are numbered at its end.
-fn said(nick: &str, at: (u64, u64), spans: Vec<Span>) -> Line {
-    Line {
-        id: LineId(0),
-        kind: Kind::Said,
-        who: Some(Who { account: account(nick), nick: nick.to_owned(), is_me: nick == "bosun" }),
+fn said(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
+    fixture!(TimelineEntry {
+        id: EntryId(0),
+        kind: EntryKind::Message,
+        author: Some(fixture!(Author {
+            account: account(nick),
+            nick: nick.to_owned(),
+            is_me: nick == "bosun"
+        })),
         time_ms: FRIDAY_MS + (at.0 * 60 + at.1) * MINUTE_MS,
         text: spans,
-        state: State::Safe,
-        calls: false,
-        first_unread: false,
-    }
+        delivery: DeliveryState::Replicated,
+        mentions_me: false,
+        is_first_unread: false,
+    })
 }
 
-fn entry(conv: Conv, name: &str, unread: u8, calls: u8) -> Entry {
+fn entry(conv: ConversationId, name: &str, unread: u8, calls: u8) -> ConversationSummary {
     let is_front = name == "deck";
     let (name, is_closed, is_muted, has_draft) = (name.to_owned(), false, false, false);
-    Entry { conv, name, is_closed, unread, calls, is_muted, is_front, has_draft }
+    fixture!(ConversationSummary {
+        id: conv,
+        name,
+        is_private: is_closed,
+        unread,
+        mentions: calls,
+        is_muted,
+        is_active: is_front,
+        has_draft
+    })
 }
 
-fn person(nick: &str, rank: Rank, state: Where) -> Person {
-    Person { account: account(nick), nick: nick.to_owned(), rank, state }
+fn person(nick: &str, rank: Rank, state: Where) -> Member {
+    Person { account: account(nick), nick: nick.to_owned(), rank, state }.into()
 }
 
-fn server(name: &str, is_up: bool, is_mine: bool) -> ServerSeen {
-    ServerSeen { name: Slot::new(name).unwrap(), is_up, is_mine }
+fn server(name: &str, is_up: bool, is_mine: bool) -> ServerStatus {
+    ServerStatus::new(Slot::new(name).unwrap(), is_up, is_mine)
 }
 
-fn deck(lines: Vec<Line>) -> Front {
-    let number = |(at, line)| Line { id: LineId(at), ..line };
+fn deck(lines: Vec<TimelineEntry>) -> ActiveConversation {
+    let number = |(at, line)| fixture!(TimelineEntry { id: EntryId(at), ..line });
     let gone = |minutes: u64| Where::Gone { since_ms: NOW_MS - minutes * MINUTE_MS };
-    Front {
-        conv: Conv::Room(RoomId::public("deck")),
+    fixture!(ActiveConversation {
+        id: ConversationId::Room(RoomId::public("deck")),
         name: "deck".to_owned(),
-        is_closed: false,
-        rank: Some(Rank::Member),
+        is_private: false,
+        role: Some(Role::Member),
         topic: "Anchor watch from eight. Harnesses on.".to_owned(),
         pins: 2,
-        lines: (1..).zip(lines).map(number).collect(),
-        older: Older::Perhaps,
+        entries: (1..).zip(lines).map(number).collect(),
+        history: HistoryState::Unloaded,
         newer: 0,
-        first_new: None,
-        has_new_above: false,
-        crowd: Crowd {
-            count: 6,
-            here: 4,
+        first_unread: None,
+        has_unread_above: false,
+        members: fixture!(MemberList {
+            total: 6,
+            online: 4,
             people: vec![
                 person("bosun", Rank::Member, Where::Here),
                 person("cook", Rank::Member, Where::Here),
@@ -153,18 +169,19 @@ fn deck(lines: Vec<Line>) -> Front {
                 person("engineer", Rank::Member, gone(20)),
                 person("mate", Rank::Member, gone(180)),
             ],
-        },
+        }),
         draft: String::new(),
-        silence: None,
-        is_typed_ahead: false,
-    }
+        read_only_reason: None,
+        is_draft_pending: false,
+    })
 }
 
-fn ship_lines() -> Vec<Line> {
-    let link = Span::Link("https://example.org/gale".to_owned());
-    let forecast = Span::Block("18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m".to_owned());
+fn ship_lines() -> Vec<TimelineEntry> {
+    let link = TextSpan::Link("https://example.org/gale".to_owned());
+    let forecast =
+        TextSpan::CodeBlock("18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m".to_owned());
     let topic = "skipper set the topic: Anchor watch from eight.";
-    let soup = vec![Span::Me("@bosun".to_owned()), text(" dinner at seven. It's soup.")];
+    let soup = vec![TextSpan::Highlight("@bosun".to_owned()), text(" dinner at seven. It's soup.")];
     vec![
         said(
             "skipper",
@@ -180,26 +197,36 @@ fn ship_lines() -> Vec<Line> {
         ),
         said("engineer", (16, 4), vec![text("After that it comes apart. I have the parts.")]),
         said("radio", (16, 20), vec![text("New forecast, more at "), link, text("\n"), forecast]),
-        Line { kind: Kind::Happened, ..said("skipper", (16, 30), vec![text(topic)]) },
-        Line { first_unread: true, calls: true, ..said("cook", (17, 31), soup) },
+        fixture!(TimelineEntry {
+            kind: EntryKind::Event,
+            ..said("skipper", (16, 30), vec![text(topic)])
+        }),
+        fixture!(TimelineEntry {
+            is_first_unread: true,
+            mentions_me: true,
+            ..said("cook", (17, 31), soup)
+        }),
         said("bosun", (17, 33), vec![text("Anchor is out, sixty metres of chain.")]),
-        Line { state: State::Sending, ..said("bosun", (17, 33), vec![text("It holds.")]) },
+        fixture!(TimelineEntry {
+            delivery: DeliveryState::Sending,
+            ..said("bosun", (17, 33), vec![text("It holds.")])
+        }),
     ]
 }
 
 /// The ship of the first drawing.
-fn ship() -> Screen {
-    let room = |name: &str| Conv::Room(RoomId::public(name));
-    let human = |name: &str| Conv::Person(account(name));
-    Screen {
+fn ship() -> Snapshot {
+    let room = |name: &str| ConversationId::Room(RoomId::public(name));
+    let human = |name: &str| ConversationId::Person(account(name));
+    fixture!(Snapshot {
         me: "bosun".to_owned(),
-        standing: Standing::Attached,
+        connection: ConnectionState::Connected,
         servers: vec![
             server("s1", true, false),
             server("s2", true, true),
             server("s3", false, false),
         ],
-        list: vec![
+        conversations: vec![
             entry(room("deck"), "deck", 0, 0),
             entry(room("engine-room"), "engine-room", 12, 0),
             entry(room("watch-plan"), "watch-plan", 5, 2),
@@ -208,14 +235,14 @@ fn ship() -> Screen {
             entry(human("radio"), "radio", 1, 1),
             entry(human("cook"), "cook", 0, 0),
         ],
-        front: Some(deck(ship_lines())),
+        active: Some(deck(ship_lines())),
         clock_ms: NOW_MS,
-    }
+    })
 }
 
 /// The ship with other lines.
-fn ship_with(lines: Vec<Line>) -> Screen {
-    Screen { front: Some(deck(lines)), ..ship() }
+fn ship_with(lines: Vec<TimelineEntry>) -> Snapshot {
+    fixture!(Snapshot { active: Some(deck(lines)), ..ship() })
 }
 
 #[test]
@@ -237,10 +264,12 @@ fn all_themes_show_the_same_text() {
 fn without_a_server_one_reads_since_when_and_why() {
     let why = vec!["s1: its process is gone".to_owned(), "s2: it does not answer".to_owned()];
     let servers = ["s1", "s2", "s3"].map(|name| server(name, false, false)).to_vec();
-    let gone = |for_ms| Screen {
-        standing: Standing::Connecting { for_ms, why: why.clone() },
-        servers: servers.clone(),
-        ..ship()
+    let gone = |for_ms| {
+        fixture!(Snapshot {
+            connection: ConnectionState::Connecting { elapsed_ms: for_ms, errors: why.clone() },
+            servers: servers.clone(),
+            ..ship()
+        })
     };
     snapshot("no-server", &drawn((80, 24), &gone(25_000), |_| {}).0);
     let soon = picture(&drawn((80, 24), &gone(1999), |_| {}).0);
@@ -249,18 +278,25 @@ fn without_a_server_one_reads_since_when_and_why() {
 
 #[test]
 fn what_went_wrong_stands_beside_its_line() {
-    let line = |state, words| Line { state, ..said("bosun", (17, 33), vec![text(words)]) };
-    let here = |kind, words| Line { kind, who: None, ..said("", (17, 33), vec![text(words)]) };
+    let line = |state, words| {
+        fixture!(TimelineEntry { delivery: state, ..said("bosun", (17, 33), vec![text(words)]) })
+    };
+    let here = |kind, words| {
+        fixture!(TimelineEntry { kind, author: None, ..said("", (17, 33), vec![text(words)]) })
+    };
     let lines = vec![
-        line(State::Refused("you are muted here".to_owned()), "Drop the anchor."),
-        line(State::Doubtful("the server went away".to_owned()), "Drop it now."),
-        Line { kind: Kind::Done, ..said("cook", (17, 33), vec![text("stirs the soup.")]) },
-        here(Kind::Answer, "The topic is: Anchor watch from eight."),
-        here(Kind::Trouble, "There is no command /jion. Did you mean /join?"),
+        line(DeliveryState::Rejected("you are muted here".to_owned()), "Drop the anchor."),
+        line(DeliveryState::Unconfirmed("the server went away".to_owned()), "Drop it now."),
+        fixture!(TimelineEntry {
+            kind: EntryKind::Emote,
+            ..said("cook", (17, 33), vec![text("stirs the soup.")])
+        }),
+        here(EntryKind::Info, "The topic is: Anchor watch from eight."),
+        here(EntryKind::Error, "There is no command /jion. Did you mean /join?"),
     ];
     let mut screen = ship_with(lines);
-    if let Some(front) = &mut screen.front {
-        front.older = Older::Nothing;
+    if let Some(front) = &mut screen.active {
+        front.history = HistoryState::Complete;
     }
     snapshot("refused", &drawn((80, 16), &screen, |_| {}).0);
 }
@@ -268,10 +304,10 @@ fn what_went_wrong_stands_beside_its_line() {
 #[test]
 fn a_room_by_invitation_has_a_sign_and_the_box_says_why_it_takes_nothing() {
     let mut screen = ship();
-    screen.list[0].is_closed = true;
-    if let Some(front) = &mut screen.front {
-        front.is_closed = true;
-        front.silence = Some("only the founder and ops write in deck".to_owned());
+    screen.conversations[0].is_private = true;
+    if let Some(front) = &mut screen.active {
+        front.is_private = true;
+        front.read_only_reason = Some("only the founder and ops write in deck".to_owned());
     }
     let seen = picture(&drawn((112, 24), &screen, |_| {}).0);
     let box_says = "▏only the founder and ops write in deck ";
@@ -283,13 +319,13 @@ fn a_room_by_invitation_has_a_sign_and_the_box_says_why_it_takes_nothing() {
 #[test]
 fn scrolled_back_one_sees_the_way_to_the_newest_line() {
     let mut screen = ship_with(ship_lines().into_iter().take(4).collect());
-    if let Some(front) = &mut screen.front {
+    if let Some(front) = &mut screen.active {
         front.newer = 4;
     }
     let (buffer, drawn) = drawn((80, 12), &screen, |own| own.lift = 1);
     snapshot("scrolled-back", &buffer);
-    assert_eq!((drawn.highest, drawn.lowest), (Some(LineId(2)), Some(LineId(3))));
-    assert_eq!(drawn.rows.first(), Some(&Place { line: LineId(2), lift: 0 }));
+    assert_eq!((drawn.highest, drawn.lowest), (Some(EntryId(2)), Some(EntryId(3))));
+    assert_eq!(drawn.rows.first(), Some(&Place { line: EntryId(2), lift: 0 }));
 }
 
 #[test]
@@ -322,10 +358,10 @@ fn one_jumps_by_name_and_clicks_where_things_stand() {
 fn of_a_thousand_rooms_those_around_the_one_in_front_are_seen() {
     let room = |at: usize| {
         let name = format!("room{at:03}");
-        let conv = Conv::Room(RoomId::public(&name));
-        Entry { is_front: at == 500, ..entry(conv, &name, 0, 0) }
+        let conv = ConversationId::Room(RoomId::public(&name));
+        fixture!(ConversationSummary { is_active: at == 500, ..entry(conv, &name, 0, 0) })
     };
-    let screen = Screen { list: (0..1000).map(room).collect(), ..ship() };
+    let screen = fixture!(Snapshot { conversations: (0..1000).map(room).collect(), ..ship() });
     let seen = picture(&drawn((80, 12), &screen, |_| {}).0);
     let list: Vec<_> = seen
         .lines()
@@ -339,9 +375,10 @@ fn of_a_thousand_rooms_those_around_the_one_in_front_are_seen() {
 
 #[test]
 fn the_wheel_brings_other_conversations_of_a_long_list() {
-    let room =
-        |at: usize| entry(Conv::Room(RoomId::new(at as u128)), &format!("room{at:03}"), 0, 0);
-    let screen = Screen { list: (0..100).map(room).collect(), ..ship() };
+    let room = |at: usize| {
+        entry(ConversationId::Room(RoomId::new(at as u128)), &format!("room{at:03}"), 0, 0)
+    };
+    let screen = fixture!(Snapshot { conversations: (0..100).map(room).collect(), ..ship() });
     let rows = |from| {
         let (buffer, drawn) = drawn((80, 12), &screen, |own| own.list_from = from);
         let second = picture(&buffer).lines().nth(2).map(|row| row[..10].trim().to_owned());
@@ -355,10 +392,13 @@ fn the_wheel_brings_other_conversations_of_a_long_list() {
 #[test]
 fn a_call_in_a_room_that_is_out_of_sight_is_told_above_the_list() {
     let room = |at: usize| {
-        let conv = Conv::Room(RoomId::new(at as u128));
-        Entry { is_front: at == 0, ..entry(conv, &format!("room{at:03}"), 0, u8::from(at > 97)) }
+        let conv = ConversationId::Room(RoomId::new(at as u128));
+        fixture!(ConversationSummary {
+            is_active: at == 0,
+            ..entry(conv, &format!("room{at:03}"), 0, u8::from(at > 97))
+        })
     };
-    let screen = Screen { list: (0..100).map(room).collect(), ..ship() };
+    let screen = fixture!(Snapshot { conversations: (0..100).map(room).collect(), ..ship() });
     let seen = picture(&drawn((80, 12), &screen, |_| {}).0);
     let row = seen.lines().nth(1).and_then(|row| row.split('│').next()).unwrap_or_default();
     assert_eq!(row.trim(), "1 to 9 of 100   @2");
@@ -368,11 +408,12 @@ fn a_call_in_a_room_that_is_out_of_sight_is_told_above_the_list() {
 fn a_cleared_screen_has_what_came_since() {
     let mut screen = ship();
     let cleared = Cleared::of(&screen).unwrap();
-    let soup = Line { id: LineId(99), ..said("cook", (17, 34), vec![text("Soup.")]) };
-    screen.front.as_mut().unwrap().lines.push(soup);
+    let soup =
+        fixture!(TimelineEntry { id: EntryId(99), ..said("cook", (17, 34), vec![text("Soup.")]) });
+    screen.active.as_mut().unwrap().entries.push(soup);
     cleared.hide(&mut screen);
     let (buffer, drawn) = drawn((80, 24), &screen, |_| {});
-    assert_eq!((drawn.highest, drawn.lowest), (Some(LineId(99)), Some(LineId(99))));
+    assert_eq!((drawn.highest, drawn.lowest), (Some(EntryId(99)), Some(EntryId(99))));
     assert!(!picture(&buffer).contains("Anchor is out"));
 }
 
@@ -380,7 +421,10 @@ fn a_cleared_screen_has_what_came_since() {
 fn new_lines_above_the_screen_are_told_until_they_were_seen() {
     let line = |minute| {
         let first_unread = minute == 1;
-        Line { first_unread, ..said("cook", (16, minute), vec![text("Soup.")]) }
+        fixture!(TimelineEntry {
+            is_first_unread: first_unread,
+            ..said("cook", (16, minute), vec![text("Soup.")])
+        })
     };
     let screen = ship_with((0..20).map(line).collect());
     let told = |knows_new| {
@@ -422,7 +466,7 @@ fn a_long_text_in_the_box_scrolls_with_its_cursor() {
 
 #[test]
 fn whoever_is_away_reads_below_how_to_be_back() {
-    let help = |screen: &Screen| {
+    let help = |screen: &Snapshot| {
         let seen = picture(&drawn((80, 24), screen, |_| {}).0);
         seen.lines().next_back().map(str::to_owned)
     };
@@ -430,25 +474,27 @@ fn whoever_is_away_reads_below_how_to_be_back() {
     assert_eq!(help(&ship()).as_deref(), Some(here));
     let away = " You are away: /back   Ctrl-K jump   Alt-A next with news   PgUp back   /help";
     let mut screen = ship();
-    let front = screen.front.as_mut().unwrap();
-    let me = front.crowd.people.iter_mut().find(|person| person.nick == "bosun").unwrap();
-    me.state = Where::Away { since_ms: NOW_MS, why: String::new() };
+    let front = screen.active.as_mut().unwrap();
+    let me = front.members.people.iter_mut().find(|person| person.nick == "bosun").unwrap();
+    me.presence = Presence::Away { since_ms: NOW_MS, reason: String::new() };
     assert_eq!(help(&screen).as_deref(), Some(away));
 }
 
 #[test]
 fn what_was_picked_without_colours_is_reversed() {
     let (buffer, _) =
-        painted((80, 24), &ship(), &Theme::PLAIN, |own| own.focus = Focus::Line(LineId(7)));
+        painted((80, 24), &ship(), &Theme::PLAIN, |own| own.focus = Focus::Line(EntryId(7)));
     let reversed = |y: u16| buffer[(70, y)].modifier.contains(Modifier::REVERSED);
     assert_eq!((0..24).filter(|y| reversed(*y)).collect::<Vec<u16>>(), [19]);
 }
 
 #[test]
 fn what_a_program_tells_reads_otherwise_than_what_somebody_does() {
-    let line = |kind, who, words| Line { kind, ..said(who, (17, 33), vec![text(words)]) };
-    let does = line(Kind::Done, "cook", "stirs the soup.");
-    let tells = line(Kind::Notice, "backup", "all is stored.");
+    let line = |kind, who, words| {
+        fixture!(TimelineEntry { kind, ..said(who, (17, 33), vec![text(words)]) })
+    };
+    let does = line(EntryKind::Emote, "cook", "stirs the soup.");
+    let tells = line(EntryKind::Notice, "backup", "all is stored.");
     let seen = picture(&drawn((80, 24), &ship_with(vec![does, tells]), |_| {}).0);
     assert!(seen.contains("*  cook stirs the soup."), "{seen}");
     assert!(seen.contains("-  backup: all is stored."), "{seen}");

@@ -1,7 +1,7 @@
 // My account: a guest keeps it with a password. Everybody else sees where he is logged in, and can end that.
 
 import { useEffect, useState } from "preact/hooks";
-import type { Device } from "../types";
+import type { DeviceSummary } from "../types";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
@@ -36,7 +36,7 @@ interface Props {
 }
 
 export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
-  useEffect(() => talk.act({ settle: "account" }), [talk]);
+  useEffect(() => talk.act({ account: "load_account" }), [talk]);
   const { devices } = talk.affairs();
   const login = wish?.to === "log_in" ? wish : undefined;
   // This may be begun before it is known whether the account has a password.
@@ -122,7 +122,7 @@ function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onD
   );
 }
 
-function Devices({ talk, devices, now }: { talk: Talk; devices: Device[]; now: number }) {
+function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[]; now: number }) {
   return (
     <>
       <h3>Where you are logged in</h3>
@@ -133,10 +133,10 @@ function Devices({ talk, devices, now }: { talk: Talk; devices: Device[]; now: n
             <small>
               since {dayOf(device.since_ms, now)}, {minuteOf(device.since_ms)}
             </small>
-            {device.is_this ? (
+            {device.is_current ? (
               <small>here</small>
             ) : (
-              <button class="link" onClick={() => talk.act({ settle: { take_back: device.id } })}>
+              <button class="link" onClick={() => talk.act({ account: { revoke_device: device.id } })}>
                 Log out
               </button>
             )}

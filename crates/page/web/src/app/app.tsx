@@ -2,7 +2,7 @@
 // the session shows, and keeps only where its person looks.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
-import type { Act, Screen } from "../types";
+import type { Action, Snapshot } from "../types";
 import { Box } from "./box";
 import { call, isToBeAsked, showCalls } from "./calls";
 import { Crowd } from "./crowd";
@@ -39,13 +39,13 @@ export function App({ talk, leave }: Props) {
   const screen = pane.see(log.current?.anchor() ?? null);
   // After a reload no server has told my name yet, so the old one is shown.
   screen.me ||= own.name;
-  const { front, list, me, standing } = screen;
+  const { active: front, conversations: list, me, connection: standing } = screen;
   const calls = allCalls(list);
   const outage = useOutage(standing);
-  useTick(standing === "attached" ? 60_000 : 1000, draw);
+  useTick(standing === "connected" ? 60_000 : 1000, draw);
 
   const act = useCallback(
-    (act: Act) => {
+    (act: Action) => {
       box.current?.flush();
       talk.act(act);
       draw();
@@ -56,14 +56,14 @@ export function App({ talk, leave }: Props) {
   const write = () => {
     if (hasKeys) box.current?.focus();
   };
-  const go = (to: Act) => {
+  const go = (to: Action) => {
     setOpen(null);
     act(to);
     // After the sheet has given the focus back.
     requestAnimationFrame(write);
   };
   const run = (text: string) => {
-    act({ run: text });
+    act({ run_command: text });
     log.current?.toNewest();
   };
 
@@ -77,23 +77,23 @@ export function App({ talk, leave }: Props) {
   useEffect(() => showCalls(calls, front?.name ?? ""), [calls, front?.name]);
   useEffect(() => {
     return talk.onCall((one) => {
-      call(one, (conv) => act({ go: conv }));
+      call(one, (conv) => act({ open: conv }));
       if (isToBeAsked()) setOffer(true);
     });
   }, [talk]);
   useKeys((what) => carryOut(what, screen));
 
-  function carryOut(what: Do, { list }: Screen) {
+  function carryOut(what: Do, { conversations: list }: Snapshot) {
     if (what === "jump") setOpen("jump");
-    else if (what === "next_with_news") act("next_with_news");
+    else if (what === "next_with_news") act("next_unread");
     else if (what === "first_new") log.current?.toNew();
     else if (what === "newest") log.current?.toNewest();
     else if (what === "write") box.current?.focus();
     else if ("turn" in what) log.current?.turn(what.turn);
     else {
-      const to = "nth" in what ? what.nth - 1 : list.findIndex((entry) => entry.is_front) + what.by;
-      const conv = list[to]?.conv;
-      if (conv) act({ go: conv });
+      const to = "nth" in what ? what.nth - 1 : list.findIndex((entry) => entry.is_active) + what.by;
+      const conv = list[to]?.id;
+      if (conv) act({ open: conv });
     }
   }
 
@@ -102,14 +102,14 @@ export function App({ talk, leave }: Props) {
   const rooms = (
     <List
       screen={screen}
-      go={(conv) => go({ go: conv })}
+      go={(conv) => go({ open: conv })}
       jump={() => setOpen("jump")}
       group={() => setOpen("group")}
       me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}
     />
   );
-  const crowd = front && "room" in front.conv && (
-    <Crowd crowd={front.crowd} me={me} now={screen.clock_ms} meet={meet} />
+  const crowd = front && "room" in front.id && (
+    <Crowd crowd={front.members} me={me} now={screen.clock_ms} meet={meet} />
   );
 
   return (
@@ -119,7 +119,7 @@ export function App({ talk, leave }: Props) {
         {front && (
           <Head
             front={front}
-            isMuted={list.some((entry) => entry.is_front && entry.is_muted)}
+            isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             calls={calls}
             openList={() => setOpen("list")}
             openCrowd={() => setOpen("crowd")}
@@ -137,7 +137,7 @@ export function App({ talk, leave }: Props) {
             pane={pane}
             talk={talk}
             redraw={draw}
-            deeds={{ meet, again: (again) => act({ again }), drop: (drop) => act({ drop }) }}
+            deeds={{ meet, again: (again) => act({ retry: again }), drop: (drop) => act({ dismiss: drop }) }}
           />
         )}
         {front && (

@@ -2,7 +2,7 @@
 // kept here. While a letter is composed from several keys, nothing touches the text.
 
 import { Component, createRef } from "preact";
-import type { Front } from "../types";
+import type { ActiveConversation } from "../types";
 import { type Wish, wishOf } from "./account";
 import { type Typed, agreed, take, wordOf } from "./complete";
 import { KEYS_HELP } from "./keys";
@@ -21,7 +21,7 @@ interface Props {
   handle: { current: Box | null };
   /** It is there, before the first picture. */
   onThere: () => void;
-  front: Front;
+  front: ActiveConversation;
   talk: Talk;
   /** Something was said, and is to be seen. */
   onSaid: () => void;
@@ -59,7 +59,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     if (text === this.#told) return;
     this.#told = text;
     this.#toldAt = performance.now();
-    this.props.talk.act({ draft: text });
+    this.props.talk.act({ set_draft: text });
   };
 
   override componentDidMount() {
@@ -75,14 +75,14 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   override componentDidUpdate(before: Props) {
     const { front } = this.props;
     if (before.front === front) return;
-    const isOther = keyOf(before.front.conv) !== keyOf(front.conv);
+    const isOther = keyOf(before.front.id) !== keyOf(front.id);
     if (isOther) this.setState({ offer: null });
     const isWriting = this.#isComposing || this.#wait !== undefined;
     if (isOther || (front.draft !== this.#told && !isWriting)) this.#take(front);
   }
 
   /** Puts the draft of the session into the box. */
-  #take({ draft }: Front) {
+  #take({ draft }: ActiveConversation) {
     const area = this.#area.current;
     clearTimeout(this.#wait);
     this.#wait = undefined;
@@ -227,7 +227,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   /** Says what stands in the box, or carries it out. What could not be understood stays in it. */
   say = () => {
     const { talk, onSaid, onKeys } = this.props;
-    const now = () => talk.show({ lines: 0, upto: null }).front;
+    const now = () => talk.show({ count: 0, last: null }).active;
     this.flush();
     const said = this.#told;
     const before = now();
@@ -237,10 +237,10 @@ export class Box extends Component<Props, { offer: Offer | null }> {
       return;
     }
     if (KEYS_HELP.includes(said.trim())) {
-      talk.act({ draft: "" });
+      talk.act({ set_draft: "" });
       onKeys();
     } else {
-      talk.act("enter");
+      talk.act("submit");
     }
     const front = now();
     if (front) this.#take(front);
@@ -278,9 +278,9 @@ export class Box extends Component<Props, { offer: Offer | null }> {
             ))}
           </ul>
         )}
-        {front.silence !== null && front.draft && (
+        {front.read_only_reason !== null && front.draft && (
           <p class="silence">
-            <bdi>{front.silence}</bdi>
+            <bdi>{front.read_only_reason}</bdi>
           </p>
         )}
         <textarea
@@ -290,7 +290,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
           aria-autocomplete="list"
           aria-controls={offer ? "offer" : undefined}
           aria-activedescendant={offer && offer.at >= 0 ? offerId(offer.at) : undefined}
-          placeholder={front.silence ?? `Say something in ${front.name}`}
+          placeholder={front.read_only_reason ?? `Say something in ${front.name}`}
           enterkeyhint="send"
           autocomplete="off"
           onInput={this.#onInput}

@@ -1,7 +1,7 @@
 // How the page calls somebody who looks elsewhere: title, icon, notification, sound.
 
 import type { Called } from "../called";
-import type { Call, Conv } from "../types";
+import type { ChatNotification, ConversationId } from "../types";
 import { linkTo, linkToPerson } from "./links";
 import { countOf } from "./news";
 import { own } from "./own";
@@ -40,17 +40,17 @@ export async function askToNotify(): Promise<boolean> {
 let last = -APART_MS;
 
 /** Calls, once in two seconds. `go` leads there when the notification is clicked. */
-export function call(call: Call, go: (conv: Conv) => void): void {
+export function call(call: ChatNotification, go: (conv: ConversationId) => void): void {
   const isToNotify = mayNotify() && !(document.visibilityState === "visible" && document.hasFocus());
   const now = performance.now();
   if ((!isToNotify && !own.hasSound) || now - last < APART_MS) return;
   last = now;
   if (own.hasSound) ring();
   if (!isToNotify) return;
-  const title = "room" in call.conv ? `${call.who} in ${call.name}` : call.who;
+  const title = "room" in call.conversation ? `${call.author} in ${call.name}` : call.author;
   const options = {
     body: call.text.slice(0, LETTERS),
-    tag: keyOf(call.conv),
+    tag: keyOf(call.conversation),
     // Otherwise it silently replaces the notification before, if that is still there.
     renotify: true,
     icon: "/icon-192.png",
@@ -60,12 +60,12 @@ export function call(call: Call, go: (conv: Conv) => void): void {
     notification.onclick = () => {
       window.focus();
       notification.close();
-      go(call.conv);
+      go(call.conversation);
     };
   } catch {
     // On Android only the service worker can notify. On a click it tells the session, or opens a page.
-    const link = "room" in call.conv ? linkTo(call.name) : linkToPerson(call.conv.person);
-    const data: Called = { go: call.conv, link };
+    const link = "room" in call.conversation ? linkTo(call.name) : linkToPerson(call.conversation.person);
+    const data: Called = { go: call.conversation, link };
     void navigator.serviceWorker.ready.then((worker) => worker.showNotification(title, { ...options, data }));
   }
 }

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Front, Person } from "../types";
+import type { ActiveConversation, Member } from "../types";
 import { sinceOf } from "./crowd";
 import { Face } from "./line";
 import { linkTo } from "./links";
@@ -22,9 +22,9 @@ interface PersonProps extends CardProps {
   account: string;
   nick: string;
   /** What is known of him if he is in the room. */
-  person: Person | undefined;
+  person: Member | undefined;
   /** My rank in this room; null: it is not known, so offer everything. */
-  rank: Front["rank"];
+  rank: ActiveConversation["role"];
   now: number;
   write: () => void;
 }
@@ -39,9 +39,9 @@ export const doer = (close: () => void, command: (text: string) => void) => (tex
 export function PersonCard(props: PersonProps) {
   const { beside, onClose, command, talk, account, nick, person, rank, now, write } = props;
   // Asks whether the cluster is mine.
-  useEffect(() => talk.act({ settle: "account" }), [talk]);
+  useEffect(() => talk.act({ account: "load_account" }), [talk]);
   const does = doer(onClose, command);
-  const isGone = !person || (person.state !== "here" && "gone" in person.state);
+  const isGone = !person || (person.presence !== "online" && "offline" in person.presence);
   return (
     <Sheet name={nick} look="card" beside={beside} onClose={onClose}>
       <header>
@@ -63,10 +63,10 @@ export function PersonCard(props: PersonProps) {
           </button>
         )}
       </div>
-      {rank !== "member" && person && person.rank !== "founder" && (
+      {rank !== "member" && person && person.role !== "founder" && (
         <More name="As an op of this room">
-          <button onClick={does(person.rank === "op" ? `/deop ${nick}` : `/op ${nick}`)}>
-            {person.rank === "op" ? "No longer op" : "Make op"}
+          <button onClick={does(person.role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
+            {person.role === "moderator" ? "No longer op" : "Make op"}
           </button>
           <button onClick={does(`/quiet ${nick}`)}>Let him read only</button>
           <button onClick={does(`/unquiet ${nick}`)}>Let him write again</button>
@@ -83,7 +83,12 @@ export function PersonCard(props: PersonProps) {
       )}
       {isGone && talk.affairs().is_owner && (
         <More name="As the owner of the cluster">
-          <Settle talk={talk} does="Free his name" affair={() => ({ free: account })} onDone={onClose}>
+          <Settle
+            talk={talk}
+            does="Free his name"
+            affair={() => ({ release_name: account })}
+            onDone={onClose}
+          >
             <p>
               Anybody can be called <bdi>{nick}</bdi> then. For guests who do not come back.
             </p>
@@ -104,11 +109,11 @@ function More({ name, children }: { name: string; children: ComponentChildren })
   );
 }
 
-function Whereabouts({ person, now }: { person: Person; now: number }) {
-  const rank = person.rank === "member" ? "" : `, ${person.rank}`;
-  if (person.state === "here") return <>here{rank}</>;
+function Whereabouts({ person, now }: { person: Member; now: number }) {
+  const rank = person.role === "member" ? "" : `, ${person.role}`;
+  if (person.presence === "online") return <>here{rank}</>;
   const since = sinceOf(person, now);
-  const why = "away" in person.state ? person.state.away.why : "";
+  const why = "away" in person.presence ? person.presence.away.reason : "";
   return (
     <>
       away{since && ` for ${since}`}
@@ -123,7 +128,7 @@ function Whereabouts({ person, now }: { person: Person; now: number }) {
 }
 
 interface RoomProps extends CardProps {
-  front: Front;
+  front: ActiveConversation;
   /** How the room is, in the words of `/room`. */
   rules: string[];
   isMuted: boolean;
@@ -137,14 +142,14 @@ export function RoomCard(props: RoomProps) {
   const { beside, onClose, command, front, rules, isMuted, mute, leave, invite } = props;
   const [topic, setTopic] = useState(front.topic);
   const does = doer(onClose, command);
-  const isRoom = "room" in front.conv;
-  const isOp = isRoom && front.rank !== "member";
+  const isRoom = "room" in front.id;
+  const isOp = isRoom && front.role !== "member";
   return (
     <Sheet name={`About ${front.name}`} look="card" beside={beside} onClose={onClose}>
       <h2>
         <bdi>{front.name}</bdi>
       </h2>
-      {front.is_closed && <p>Only those who are let in can read here.</p>}
+      {front.is_private && <p>Only those who are let in can read here.</p>}
       {isRoom && (
         <form
           onSubmit={(event) => {
@@ -168,7 +173,7 @@ export function RoomCard(props: RoomProps) {
       <div class="menu">
         {isRoom && <button onClick={does("/pins")}>Pinned lines</button>}
         {isOp && <button onClick={invite}>Invite people</button>}
-        {isRoom && !isOp && !front.is_closed && <CopyLink room={front.name} />}
+        {isRoom && !isOp && !front.is_private && <CopyLink room={front.name} />}
         <button onClick={mute}>{isMuted ? "Let it call me again" : "Mute it"}</button>
         <button class="warm" onClick={leave}>
           {isRoom ? "Leave this room" : "Take off my list"}
@@ -229,7 +234,7 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
         </label>
         {name.trim() && name !== front.name && <button class="strong">Rename it</button>}
       </form>
-      {front.rank !== "op" && (
+      {front.role !== "moderator" && (
         <button class="warm" onClick={isSure ? does(`/delete ${front.name}`) : () => setSure(true)}>
           {isSure ? "Yes, delete it with all that was said" : "Delete this room"}
         </button>

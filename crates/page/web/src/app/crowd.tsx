@@ -1,6 +1,6 @@
 // The people of a room: who is here, who is away and since when.
 
-import type { Crowd as People, Person } from "../types";
+import type { MemberList as People, Member } from "../types";
 import { hueOf } from "./hue";
 import { useRover } from "./rover";
 import { lasting } from "./times";
@@ -10,7 +10,7 @@ interface Props {
   me: string;
   /** The servers' clock. */
   now: number;
-  meet: (person: Person, beside: Element) => void;
+  meet: (person: Member, beside: Element) => void;
 }
 
 export function Crowd({ crowd, me, now, meet }: Props) {
@@ -18,8 +18,8 @@ export function Crowd({ crowd, me, now, meet }: Props) {
     crowd.people.map((person) => person.account),
     undefined,
   );
-  const more = crowd.count - crowd.people.length;
-  const part = (heading: string, people: Person[]) =>
+  const more = crowd.total - crowd.people.length;
+  const part = (heading: string, people: Member[]) =>
     people.length > 0 && (
       <section>
         <h2 id={`crowd-${heading}`}>{heading}</h2>
@@ -27,11 +27,13 @@ export function Crowd({ crowd, me, now, meet }: Props) {
           {people.map((person) => (
             <li key={person.account}>
               <button
-                class={person.state === "here" ? "" : "away"}
+                class={person.presence === "online" ? "" : "away"}
                 onClick={(event) => meet(person, event.currentTarget)}
                 {...rover.row(person.account)}
               >
-                <bdi class={person.state === "here" ? `who ${hueOf(person.nick)}` : ""}>{person.nick}</bdi>
+                <bdi class={person.presence === "online" ? `who ${hueOf(person.nick)}` : ""}>
+                  {person.nick}
+                </bdi>
                 <small>{noteOf(person, me, now)}</small>
               </button>
             </li>
@@ -43,26 +45,26 @@ export function Crowd({ crowd, me, now, meet }: Props) {
     <div class="crowd" onKeyDown={rover.onKeyDown}>
       {part(
         "Here",
-        crowd.people.filter((person) => person.state === "here"),
+        crowd.people.filter((person) => person.presence === "online"),
       )}
       {part(
         "Away",
-        crowd.people.filter((person) => person.state !== "here"),
+        crowd.people.filter((person) => person.presence !== "online"),
       )}
       {more > 0 && <p>and {more} more</p>}
     </div>
   );
 }
 
-function noteOf(person: Person, me: string, now: number): string {
-  if (person.state === "here") return person.nick === me ? "you" : person.rank === "member" ? "" : "op";
+function noteOf(person: Member, me: string, now: number): string {
+  if (person.presence === "online") return person.nick === me ? "you" : person.role === "member" ? "" : "op";
   return sinceOf(person, now);
 }
 
 /** How long somebody has not been here, if that is known. */
-export function sinceOf({ state }: Person, now: number): string {
-  if (state === "here") return "";
-  const since = "away" in state ? state.away.since_ms : state.gone.since_ms;
+export function sinceOf({ presence: state }: Member, now: number): string {
+  if (state === "online") return "";
+  const since = "away" in state ? state.away.since_ms : state.offline.since_ms;
   // Seconds would only flicker.
   return since && now ? lasting(Math.max(now - since, 60_000)) : "";
 }

@@ -43,15 +43,21 @@ switch (asked.get("scene")) {
     break;
   case "trouble":
     ship.standing = {
-      connecting: { for_ms: 25_000, why: ["s1: its process is gone", "s2: it does not answer"] },
+      connecting: { elapsed_ms: 25_000, errors: ["s1: its process is gone", "s2: it does not answer"] },
     };
-    ship.servers = ship.servers.map((server) => ({ ...server, is_up: false, is_mine: false }));
-    ship.put({ ...line("said", "bosun", "Drop the anchor."), state: { refused: "you are muted here" } });
-    ship.put({ ...line("said", "bosun", "Drop it now."), state: { doubtful: "the server went away" } });
-    ship.put(line("done", "cook", "stirs the soup"));
-    ship.put(line("answer", "", "the topic is: Anchor watch from eight."));
+    ship.servers = ship.servers.map((server) => ({ ...server, is_up: false, is_current: false }));
+    ship.put({
+      ...line("message", "bosun", "Drop the anchor."),
+      delivery: { rejected: "you are muted here" },
+    });
+    ship.put({
+      ...line("message", "bosun", "Drop it now."),
+      delivery: { unconfirmed: "the server went away" },
+    });
+    ship.put(line("emote", "cook", "stirs the soup"));
+    ship.put(line("info", "", "the topic is: Anchor watch from eight."));
     ship.put(
-      line("trouble", "", "there is no /jion; did you mean /join? To say it, begin with two slashes: //jion"),
+      line("error", "", "there is no /jion; did you mean /join? To say it, begin with two slashes: //jion"),
     );
     void open();
     break;

@@ -2,18 +2,18 @@
 // the view, as far as a page can tell.
 
 import type {
-  Act,
-  Affair,
-  Affairs,
-  Call,
-  Conv,
-  Entry,
-  Front,
-  Line,
-  Look,
-  Rank,
-  Screen,
-  Standing,
+  Action,
+  AccountAction,
+  AccountState,
+  ChatNotification,
+  ConversationId,
+  ConversationSummary,
+  ActiveConversation,
+  TimelineEntry,
+  Viewport,
+  Role,
+  Snapshot,
+  ConnectionState,
 } from "../types";
 import { MINUTE, NOW, type Place, line, longAgo, person, place, room, ship, spansOf } from "./ship";
 import { crew, decks, devices } from "./papers";
@@ -45,30 +45,29 @@ export interface Options {
 
 export class FakeSession implements Talk {
   /** All that the page did, in order. */
-  readonly acts: Act[] = [];
-  standing: Standing = "attached";
+  readonly acts: Action[] = [];
+  standing: ConnectionState = "connected";
   servers = [
-    { name: "s1", is_up: true, is_mine: false },
-    { name: "s2", is_up: true, is_mine: true },
-    { name: "s3", is_up: true, is_mine: false },
+    { name: "s1", is_up: true, is_current: false },
+    { name: "s2", is_up: true, is_current: true },
+    { name: "s3", is_up: true, is_current: false },
   ];
   me = "bosun";
   /** Why nothing can be said; empty: it can. */
   refusal = "";
-  rank: Rank = "member";
-  #affairs: Affairs = {
-    outcome: "nothing",
+  rank: Role = "member";
+  #affairs: AccountState = {
+    status: "idle",
     devices: [],
     is_owner: false,
     links: [],
-    people: [],
+    users: [],
     rooms: [],
-    rules: [],
   };
   #places = ship();
   #front = this.#places[0];
   #change = new Set<() => void>();
-  #calls = new Set<(call: Call) => void>();
+  #calls = new Set<(call: ChatNotification) => void>();
   #isTold = false;
   #seeksNew = false;
   #delay: number;
@@ -79,55 +78,54 @@ export class FakeSession implements Talk {
     if (deck && history) deck.far = longAgo(history);
   }
 
-  act(act: Act): void {
+  act(act: Action): void {
     this.acts.push(act);
     const front = this.#front;
-    if (act === "enter") this.#enter();
-    else if (act === "older") this.#older();
-    else if (act === "first_new") this.#toNew();
-    else if (act === "quit") this.standing = { ended: "" };
-    else if (act === "next_with_news")
+    if (act === "submit") this.#enter();
+    else if (act === "load_older") this.#older();
+    else if (act === "load_first_unread") this.#toNew();
+    else if (act === "quit") this.standing = { closed: "" };
+    else if (act === "next_unread")
       this.#go(this.#places.find((p) => p.calls > 0) ?? this.#places.find((p) => p.unread > 0 && !p.isMuted));
-    else if ("draft" in act) {
-      if (front) front.draft = act.draft;
+    else if ("set_draft" in act) {
+      if (front) front.draft = act.set_draft;
       return;
-    } else if ("run" in act) this.#carryOut(act.run);
-    else if ("settle" in act) this.#settle(act.settle);
-    else if ("go" in act) {
+    } else if ("run_command" in act) this.#carryOut(act.run_command);
+    else if ("account" in act) this.#settle(act.account);
+    else if ("open" in act) {
       // One can go to anybody who is seen, even if nothing was said to him yet.
-      if ("person" in act.go && !this.place(act.go)) this.#find(act.go.person.replace("account-", "@"));
-      else this.#go(this.place(act.go));
-    } else if ("find" in act) this.#find(act.find);
+      if ("person" in act.open && !this.place(act.open)) this.#find(act.open.person.replace("account-", "@"));
+      else this.#go(this.place(act.open));
+    } else if ("open_by_name" in act) this.#find(act.open_by_name);
     else if ("leave" in act) {
       this.#places = this.#places.filter((place) => keyOf(place.conv) !== keyOf(act.leave));
       if (front && !this.#places.includes(front)) this.#go(this.#places[0]);
-    } else if ("mute" in act) {
-      const place = this.place(act.mute[0]);
-      if (place) place.isMuted = act.mute[1] === "on";
-    } else if ("shown" in act) {
+    } else if ("mute" in act || "unmute" in act) {
+      const place = this.place("mute" in act ? act.mute : act.unmute);
+      if (place) place.isMuted = "mute" in act;
+    } else if ("mark_read" in act) {
       if (front) front.unread = front.calls = 0;
       return;
-    } else if ("again" in act) {
-      const again = this.#take(act.again);
+    } else if ("retry" in act) {
+      const again = this.#take(act.retry);
       if (again) this.#say(again.text);
-    } else if ("drop" in act) this.#take(act.drop);
+    } else if ("dismiss" in act) this.#take(act.dismiss);
     this.changed();
   }
 
-  show(look: Look): Screen {
+  show(look: Viewport): Snapshot {
     return structuredClone({
       me: this.me,
-      standing: this.standing,
+      connection: this.standing,
       servers: this.servers,
-      list: this.#places.map((place) => this.#entry(place)),
-      front: this.#front ? showFront(this.#front, look, this.rank) : null,
+      conversations: this.#places.map((place) => this.#entry(place)),
+      active: this.#front ? showFront(this.#front, look, this.rank) : null,
       clock_ms: NOW,
     });
   }
 
-  affairs(): Affairs {
-    const rules = [this.#front?.isClosed ? "invited" : "open", "listed", "all"];
-    return structuredClone({ ...this.#affairs, rules });
+  affairs(): AccountState {
+    return structuredClone(this.#affairs);
   }
 
   complete(before: string): string[] {
@@ -148,7 +146,7 @@ export class FakeSession implements Talk {
     return () => this.#change.delete(then);
   }
 
-  onCall(then: (call: Call) => void): () => void {
+  onCall(then: (call: ChatNotification) => void): () => void {
     this.#calls.add(then);
     return () => this.#calls.delete(then);
   }
@@ -156,27 +154,28 @@ export class FakeSession implements Talk {
   // What happens on the ship.
 
   /** Somebody says something. */
-  hear(nick: string, text: string, conv: Conv = room("deck")): void {
+  hear(nick: string, text: string, conv: ConversationId = room("deck")): void {
     const place = this.place(conv);
     if (!place) return;
-    const said = line("said", nick, text);
+    const said = line("message", nick, text);
     place.lines.push(said);
-    const calls = said.calls || "person" in conv;
+    const calls = said.mentions_me || "person" in conv;
     if (place !== this.#front || document.hidden) {
       place.unread += 1;
       place.calls += Number(calls);
-      for (const then of calls ? this.#calls : []) then({ conv, name: place.name, who: nick, text });
+      for (const then of calls ? this.#calls : [])
+        then({ conversation: conv, name: place.name, author: nick, text });
     }
     this.changed();
   }
 
   /** Puts a line of any kind into the conversation in front. */
-  put(line: Line): void {
+  put(line: TimelineEntry): void {
     this.#front?.lines.push(line);
     this.changed();
   }
 
-  place(conv: Conv): Place | undefined {
+  place(conv: ConversationId): Place | undefined {
     return this.#places.find((place) => keyOf(place.conv) === keyOf(conv));
   }
 
@@ -192,18 +191,18 @@ export class FakeSession implements Talk {
     else requestAnimationFrame(tell);
   }
 
-  #entry(place: Place): Entry {
+  #entry(place: Place): ConversationSummary {
     const isSeen = place === this.#front;
     const isStill = place.isMuted && "person" in place.conv;
     return {
-      conv: place.conv,
+      id: place.conv,
       name: place.name,
       unread: isSeen || place.isMuted ? 0 : Math.min(place.unread, 100),
-      calls: isSeen || isStill ? 0 : place.calls,
+      mentions: isSeen || isStill ? 0 : place.calls,
       is_muted: place.isMuted,
-      is_front: isSeen,
+      is_active: isSeen,
       has_draft: place.draft !== "",
-      is_closed: place.isClosed,
+      is_private: place.isClosed,
     };
   }
 
@@ -215,7 +214,7 @@ export class FakeSession implements Talk {
     const conv = name.startsWith("@") ? person(name.slice(1)) : room(name.replace(/^#/, ""));
     if (!this.place(conv)) {
       const bare = name.replace(/^[#@]/, "");
-      const lines = "room" in conv ? [line("happened", "bosun", "bosun joined")] : [];
+      const lines = "room" in conv ? [line("event", "bosun", "bosun joined")] : [];
       const made = place(conv, bare, { lines, people: [] });
       this.#places.splice(
         "room" in conv ? this.#places.findIndex((p) => "person" in p.conv) : this.#places.length,
@@ -240,7 +239,7 @@ export class FakeSession implements Talk {
 
   /** Fetches older lines until the first new one is here. */
   #toNew(): void {
-    this.#seeksNew = this.#front?.far.some((line) => line.first_unread) ?? false;
+    this.#seeksNew = this.#front?.far.some((line) => line.is_first_unread) ?? false;
     if (this.#seeksNew) this.#older();
   }
 
@@ -258,37 +257,37 @@ export class FakeSession implements Talk {
     if (!front) return true;
     const [, word, rest = ""] = /^\/(\w+)\s*([^]*)$/.exec(draft) ?? [];
     if (word === undefined) this.#say(spansOf(draft));
-    else if (word === "me") this.#say(spansOf(rest), "done");
+    else if (word === "me") this.#say(spansOf(rest), "emote");
     else if (word === "notice") this.#say(spansOf(rest), "notice");
     else if (word === "nick") this.me = rest;
     else if (word === "topic" && rest) front.topic = rest;
-    else if (word === "quit") this.standing = { ended: "" };
+    else if (word === "quit") this.standing = { closed: "" };
     else if (word === "join" || word === "msg") this.#find(word === "msg" ? `@${rest}` : rest);
-    else if (word === "help") this.put(line("answer", "", `\`\`\`\n${HELP}\n\`\`\``));
-    else if (COMMANDS.includes(`/${word}`)) this.put(line("answer", "", `/${word}: done`));
+    else if (word === "help") this.put(line("info", "", `\`\`\`\n${HELP}\n\`\`\``));
+    else if (COMMANDS.includes(`/${word}`)) this.put(line("info", "", `/${word}: done`));
     else {
       this.put(
-        line("trouble", "", `there is no /${word}; see /help. To say it, begin with two slashes: //${word}`),
+        line("error", "", `there is no /${word}; see /help. To say it, begin with two slashes: //${word}`),
       );
       return false;
     }
     return true;
   }
 
-  #settle(affair: Affair): void {
+  #settle(affair: AccountAction): void {
     const affairs = this.#affairs;
     if (typeof affair === "string") return;
-    affairs.outcome = "asked";
+    affairs.status = "pending";
     setTimeout(() => {
       if ("register" in affair) {
         const [name, password] = affair.register;
-        affairs.outcome = password.length < 8 ? { failed: "a password has at least 8 characters" } : "done";
-        if (affairs.outcome === "done") affairs.devices = devices(name);
+        affairs.status = password.length < 8 ? { failed: "a password has at least 8 characters" } : "done";
+        if (affairs.status === "done") affairs.devices = devices(name);
       } else {
-        if ("take_back" in affair)
-          affairs.devices = affairs.devices.filter((device) => device.id !== affair.take_back);
+        if ("revoke_device" in affair)
+          affairs.devices = affairs.devices.filter((device) => device.id !== affair.revoke_device);
         if ("invite" in affair) affairs.links = [`${location.origin}/#join/000038n377p41b4z2fw0n4rp1j`];
-        affairs.outcome = "done";
+        affairs.status = "done";
       }
       this.changed();
     }, this.#delay);
@@ -306,49 +305,51 @@ export class FakeSession implements Talk {
     this.changed();
   }
 
-  #say(text: Line["text"], kind: Line["kind"] = "said"): void {
-    const said: Line = { ...line(kind, this.me, text), state: "sending" };
-    if (said.who) said.who.is_me = true;
+  #say(text: TimelineEntry["text"], kind: TimelineEntry["kind"] = "message"): void {
+    const said: TimelineEntry = { ...line(kind, this.me, text), delivery: "sending" };
+    if (said.author) said.author.is_me = true;
     this.put(said);
-    if (this.standing !== "attached") return;
+    if (this.standing !== "connected") return;
     setTimeout(() => {
-      said.state = this.refusal ? { refused: this.refusal } : "safe";
+      said.delivery = this.refusal ? { rejected: this.refusal } : "replicated";
       this.changed();
     }, this.#delay);
   }
 
-  #take(id: number): Line | undefined {
+  #take(id: number): TimelineEntry | undefined {
     const lines = this.#front?.lines ?? [];
     const at = lines.findIndex((line) => line.id === id);
     return at < 0 ? undefined : lines.splice(at, 1)[0];
   }
 }
 
-function showFront(place: Place, look: Look, rank: Rank): Front {
+function showFront(place: Place, look: Viewport, rank: Role): ActiveConversation {
   const found =
-    look.upto === null
+    look.last === null
       ? -1
-      : place.lines.findIndex((line) => line.id === look.upto && line.state !== "sending");
+      : place.lines.findIndex((line) => line.id === look.last && line.delivery !== "sending");
   const end = found < 0 ? place.lines.length : found + 1;
-  const start = Math.max(0, end - look.lines);
+  const start = Math.max(0, end - look.count);
   const { conv, name, topic, pins, people, draft, silence } = place;
-  const here = people.filter((one) => one.state === "here").length;
-  const firstNew = place.lines.findIndex((line) => line.first_unread);
+  const here = people.filter((one) => one.presence === "online").length;
+  const firstNew = place.lines.findIndex((line) => line.is_first_unread);
   return {
-    conv,
+    id: conv,
     name,
     topic,
     pins,
     draft,
-    lines: place.lines.slice(start, end),
-    older: start > 0 ? "here" : place.isComing ? "coming" : place.far.length ? "perhaps" : "nothing",
+    entries: place.lines.slice(start, end),
+    history: start > 0 ? "loaded" : place.isComing ? "loading" : place.far.length ? "unloaded" : "complete",
     newer: place.lines.length - end,
-    first_new: place.lines[firstNew]?.id ?? null,
-    has_new_above: place.far.some((line) => line.first_unread) || (firstNew >= 0 && firstNew < start),
-    crowd: { count: people.length, here, people },
-    is_closed: place.isClosed,
-    rank: "room" in conv ? rank : null,
-    silence,
+    first_unread: place.lines[firstNew]?.id ?? null,
+    has_unread_above: place.far.some((line) => line.is_first_unread) || (firstNew >= 0 && firstNew < start),
+    members: { total: people.length, online: here, people },
+    is_private: place.isClosed,
+    role: "room" in conv ? rank : null,
+    read_only_reason: silence,
+    is_draft_pending: false,
+    rules: [place.isClosed ? "invited" : "open", "listed", "all"],
   };
 }
 

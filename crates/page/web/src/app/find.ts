@@ -1,20 +1,20 @@
 // What typed letters mean: all conversations, narrowed down as in the terminal.
 
-import type { Act, Entry } from "../types";
+import type { Action, ConversationSummary } from "../types";
 
 /** A conversation, or one that is not there yet, by its name. */
-export type Found = { entry: Entry } | { room: string } | { person: string };
+export type Found = { entry: ConversationSummary } | { room: string } | { person: string };
 
 /** What the letters fit, best first: of those that fit equally well, first where somebody calls, then where
  *  something is unread. `@` wants people only, `#` rooms only. */
-export function find(typed: string, list: Entry[]): Found[] {
+export function find(typed: string, list: ConversationSummary[]): Found[] {
   const [, mark = "", name = ""] = /^([#@]?)(.*)$/su.exec(typed.trim()) ?? [];
   const letters = name.toLowerCase();
   const found = list
-    .filter((entry) => mark !== ("room" in entry.conv ? "@" : "#"))
+    .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
     .map((entry) => ({ entry, fit: fit(entry.name.toLowerCase(), letters) }))
     .filter(({ fit }) => fit < NO);
-  const order = ({ calls, unread }: Entry) => (calls ? 0 : unread ? 1 : 2);
+  const order = ({ mentions: calls, unread }: ConversationSummary) => (calls ? 0 : unread ? 1 : 2);
   found.sort(
     (a, b) => a.fit - b.fit || order(a.entry) - order(b.entry) || a.entry.name.localeCompare(b.entry.name),
   );
@@ -26,9 +26,9 @@ export function find(typed: string, list: Entry[]): Found[] {
 }
 
 /** How to get there. */
-export function actOf(found: Found): Act {
-  if ("entry" in found) return { go: found.entry.conv };
-  return { find: "room" in found ? found.room : `@${found.person}` };
+export function actOf(found: Found): Action {
+  if ("entry" in found) return { open: found.entry.id };
+  return { open_by_name: "room" in found ? found.room : `@${found.person}` };
 }
 
 const NO = 5;

@@ -1,12 +1,12 @@
 // A private room in one step: name the people, and it is there.
 
 import { useState } from "preact/hooks";
-import type { Screen } from "../types";
+import type { Snapshot } from "../types";
 import { Face } from "./line";
 import { Sheet } from "./sheet";
 
 interface Props {
-  screen: Screen;
+  screen: Snapshot;
   /** Carries out a command as if it were typed. */
   command: (text: string) => void;
   onClose: () => void;
@@ -18,8 +18,8 @@ const OFFERED = 40;
 export function GroupSheet({ screen, command, onClose }: Props) {
   const [chosen, setChosen] = useState<string[]>([]);
   const [typed, setTyped] = useState("");
-  const there = screen.front?.crowd.people.map((person) => person.nick) ?? [];
-  const others = screen.list.filter((entry) => "person" in entry.conv).map((entry) => entry.name);
+  const there = screen.active?.members.people.map((person) => person.nick) ?? [];
+  const others = screen.conversations.filter((entry) => "person" in entry.id).map((entry) => entry.name);
   const known = [...new Set([...others, ...there])].filter((nick) => nick !== screen.me).slice(0, OFFERED);
   const people = [...new Set([...chosen, ...typed.split(/[\s,]+/).filter(Boolean)])];
   const turn = (nick: string) =>

@@ -1,11 +1,11 @@
 // The conversation in front, and what it is about. If there is no room for the lists beside it, the ways to them.
 
-import type { Front } from "../types";
+import type { ActiveConversation } from "../types";
 import { Closed } from "./list";
 import { countOf } from "./news";
 
 interface Props {
-  front: Front;
+  front: ActiveConversation;
   isMuted: boolean;
   /** How many lines call in other conversations. */
   calls: number;
@@ -16,7 +16,7 @@ interface Props {
 }
 
 export function Head({ front, isMuted, calls, openList, openCrowd, openRoom, pins }: Props) {
-  const isRoom = "room" in front.conv;
+  const isRoom = "room" in front.id;
   return (
     <header class="head">
       <button
@@ -30,7 +30,7 @@ export function Head({ front, isMuted, calls, openList, openCrowd, openRoom, pin
       <h1>
         <bdi>{front.name}</bdi>
       </h1>
-      {front.is_closed && <Closed />}
+      {front.is_private && <Closed />}
       {isMuted && <small>muted</small>}
       <p title={front.topic}>
         <bdi>{front.topic}</bdi>
@@ -44,9 +44,9 @@ export function Head({ front, isMuted, calls, openList, openCrowd, openRoom, pin
         <button
           class="link to-crowd"
           onClick={openCrowd}
-          aria-label={`People, ${String(front.crowd.here)} here`}
+          aria-label={`People, ${String(front.members.online)} here`}
         >
-          {front.crowd.here} here
+          {front.members.online} here
         </button>
       )}
       <button

@@ -1,7 +1,7 @@
 // Hooks that several components share.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Standing } from "../types";
+import type { ConnectionState } from "../types";
 import { type Do, doOf } from "./keys";
 
 /** Whether a media query holds. */
@@ -68,12 +68,12 @@ export function useTick(ms: number, draw: () => void): void {
 }
 
 /** For how long there has been no server. */
-export function useOutage(standing: Standing): number {
+export function useOutage(standing: ConnectionState): number {
   const since = useRef<number | null>(null);
-  if (standing === "attached" || "ended" in standing) {
+  if (standing === "connected" || "closed" in standing) {
     since.current = null;
     return 0;
   }
-  since.current ??= performance.now() - standing.connecting.for_ms;
+  since.current ??= performance.now() - standing.connecting.elapsed_ms;
   return performance.now() - since.current;
 }

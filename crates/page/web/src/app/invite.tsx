@@ -1,7 +1,7 @@
 // A link that lets people in.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Front } from "../types";
+import type { ActiveConversation } from "../types";
 import { pageOf } from "./links";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
@@ -10,7 +10,7 @@ import type { Talk } from "./talk";
 interface Props {
   talk: Talk;
   /** Into that room; null: into the cluster alone. */
-  into: Pick<Front, "conv" | "name"> | null;
+  into: Pick<ActiveConversation, "id" | "name"> | null;
   onClose: () => void;
 }
 
@@ -19,7 +19,7 @@ export function InviteSheet({ talk, into, onClose }: Props) {
   const people = Math.max(1, Math.trunc(Number(typed)) || 1);
   const [isMade, setMade] = useState(false);
   const link = isMade ? pageOf(talk.affairs().links) : undefined;
-  const room = into && "room" in into.conv ? into.conv.room : null;
+  const room = into && "room" in into.id ? into.id.room : null;
   return (
     <Sheet name="Invite people" look="middle" onClose={onClose}>
       <h2>

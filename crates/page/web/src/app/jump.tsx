@@ -1,14 +1,14 @@
 // Ctrl-K: to any conversation by some of its letters, or into a new one.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Act, Entry } from "../types";
+import type { Action, ConversationSummary } from "../types";
 import { type Found, actOf, find } from "./find";
 import { countOf } from "./news";
 import { Sheet } from "./sheet";
 
 interface Props {
-  list: Entry[];
-  act: (act: Act) => void;
+  list: ConversationSummary[];
+  act: (act: Action) => void;
   onClose: () => void;
 }
 
@@ -82,11 +82,11 @@ function Row({ found }: { found: Found }) {
       </span>
     );
   const { entry } = found;
-  const { calls, unread } = entry;
+  const { mentions: calls, unread } = entry;
   return (
     <>
       <span class="sign" aria-hidden="true">
-        {"room" in entry.conv ? "#" : "@"}
+        {"room" in entry.id ? "#" : "@"}
       </span>
       <bdi>{entry.name}</bdi>
       {calls > 0 ? (

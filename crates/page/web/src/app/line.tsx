@@ -1,7 +1,7 @@
 // One line of a conversation. A line on most disks needs no sign: only what isn't there yet says so.
 
 import { Component } from "preact";
-import type { Line, Who } from "../types";
+import type { TimelineEntry, Author } from "../types";
 import { hueOf } from "./hue";
 import { own } from "./own";
 import { isSame } from "./same";
@@ -10,13 +10,13 @@ import { isoOf, minuteOf, momentOf } from "./times";
 
 export interface Deeds {
   /** Somebody's name was clicked. */
-  meet: (who: Who, beside: Element) => void;
+  meet: (who: Author, beside: Element) => void;
   again: (line: number) => void;
   drop: (line: number) => void;
 }
 
 interface Props {
-  line: Line;
+  line: TimelineEntry;
   isMore: boolean;
   deeds: Deeds;
 }
@@ -41,16 +41,16 @@ function draw({ line, isMore, deeds }: Props) {
   );
   const attributes = { "data-line": line.id };
   switch (line.kind) {
-    case "happened":
+    case "event":
       return (
         <div class="line fact" {...attributes}>
           {body}
         </div>
       );
-    case "answer":
-    case "trouble":
+    case "info":
+    case "error":
       return (
-        <div class={`line ${line.kind}`} {...attributes}>
+        <div class={line.kind === "info" ? "line answer" : "line trouble"} {...attributes}>
           {body}
           <button
             class="quiet"
@@ -62,31 +62,31 @@ function draw({ line, isMore, deeds }: Props) {
           </button>
         </div>
       );
-    case "done":
+    case "emote":
     case "notice":
       return (
-        <div class={line.kind === "done" ? "line done" : "line done told"} {...attributes}>
+        <div class={line.kind === "emote" ? "line done" : "line done told"} {...attributes}>
           <Time ms={line.time_ms} />
           <div class="text" dir={directionOf(line.text)}>
-            {line.who && <Name who={line.who} deeds={deeds} />}
-            {line.kind === "done" ? " " : ": "}
+            {line.author && <Name who={line.author} deeds={deeds} />}
+            {line.kind === "emote" ? " " : ": "}
             <Text text={line.text} />
             <Safety line={line} deeds={deeds} />
           </div>
         </div>
       );
-    case "said":
+    case "message":
       return isMore ? (
         <div class="line more" {...attributes}>
           <Time ms={line.time_ms} />
-          <span class="unseen">{line.who && nameOf(line.who)}: </span>
+          <span class="unseen">{line.author && nameOf(line.author)}: </span>
           {body}
         </div>
       ) : (
         <div class="line said" {...attributes}>
-          <Face nick={line.who ? nameOf(line.who) : "?"} />
+          <Face nick={line.author ? nameOf(line.author) : "?"} />
           <div class="head-line">
-            {line.who && <Name who={line.who} deeds={deeds} />}
+            {line.author && <Name who={line.author} deeds={deeds} />}
             <Time ms={line.time_ms} />
           </div>
           {body}
@@ -96,7 +96,7 @@ function draw({ line, isMore, deeds }: Props) {
 }
 
 /** What was said before a reload is told before any server has told my name. */
-const nameOf = (who: Who) => who.nick || own.name;
+const nameOf = (who: Author) => who.nick || own.name;
 
 /** The first letter of a name, in its colour. */
 export function Face({ nick }: { nick: string }) {
@@ -108,7 +108,7 @@ export function Face({ nick }: { nick: string }) {
   );
 }
 
-function Name({ who, deeds }: { who: Who; deeds: Deeds }) {
+function Name({ who, deeds }: { who: Author; deeds: Deeds }) {
   // By the keyboard people are met in the list of people: here they would be a stop at each line.
   return (
     <button
@@ -131,8 +131,8 @@ function Time({ ms }: { ms: number }) {
 }
 
 /** What a person should know of a line that is not safe. The style sheet lets what is soon over appear late. */
-function Safety({ line: { id, state }, deeds }: { line: Line; deeds: Deeds }) {
-  if (state === "safe") return null;
+function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry; deeds: Deeds }) {
+  if (state === "replicated") return null;
   if (state === "sending" || state === "stored") {
     return (
       <span key={state} class={`state ${state}`}>
@@ -140,7 +140,8 @@ function Safety({ line: { id, state }, deeds }: { line: Line; deeds: Deeds }) {
       </span>
     );
   }
-  const [what, why] = "refused" in state ? ["not said", state.refused] : ["perhaps not said", state.doubtful];
+  const [what, why] =
+    "rejected" in state ? ["not said", state.rejected] : ["perhaps not said", state.unconfirmed];
   return (
     <span class="state unsaid">
       <span>

@@ -1,6 +1,6 @@
 // The list: rooms, then people, each with its number of new lines.
 
-import type { Conv, Entry, Screen } from "../types";
+import type { ConversationId, ConversationSummary, Snapshot } from "../types";
 import { Face } from "./line";
 import { Mark } from "./mark";
 import { countOf } from "./news";
@@ -8,8 +8,8 @@ import { useRover } from "./rover";
 import { keyOf } from "./talk";
 
 interface Props {
-  screen: Screen;
-  go: (conv: Conv) => void;
+  screen: Snapshot;
+  go: (conv: ConversationId) => void;
   jump: () => void;
   /** Makes a private room. */
   group: () => void;
@@ -18,21 +18,21 @@ interface Props {
 }
 
 export function List({ screen, go, jump, group, me }: Props) {
-  const { list, servers } = screen;
-  const front = list.find((entry) => entry.is_front);
+  const { conversations: list, servers } = screen;
+  const front = list.find((entry) => entry.is_active);
   const rover = useRover(
-    list.map((entry) => keyOf(entry.conv)),
-    front && keyOf(front.conv),
+    list.map((entry) => keyOf(entry.id)),
+    front && keyOf(front.id),
   );
-  const mine = servers.find((server) => server.is_mine);
-  const part = (heading: string, entries: Entry[]) =>
+  const mine = servers.find((server) => server.is_current);
+  const part = (heading: string, entries: ConversationSummary[]) =>
     entries.length > 0 && (
       <section>
         <h2 id={`list-${heading}`}>{heading}</h2>
         <ul aria-labelledby={`list-${heading}`}>
           {entries.map((entry) => (
-            <li key={keyOf(entry.conv)}>
-              <Row entry={entry} nth={list.indexOf(entry) + 1} go={go} row={rover.row(keyOf(entry.conv))} />
+            <li key={keyOf(entry.id)}>
+              <Row entry={entry} nth={list.indexOf(entry) + 1} go={go} row={rover.row(keyOf(entry.id))} />
             </li>
           ))}
         </ul>
@@ -56,11 +56,11 @@ export function List({ screen, go, jump, group, me }: Props) {
       <div class="rooms" onKeyDown={rover.onKeyDown}>
         {part(
           "Rooms",
-          list.filter((entry) => "room" in entry.conv),
+          list.filter((entry) => "room" in entry.id),
         )}
         {part(
           "People",
-          list.filter((entry) => "person" in entry.conv),
+          list.filter((entry) => "person" in entry.id),
         )}
       </div>
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
@@ -73,20 +73,20 @@ export function List({ screen, go, jump, group, me }: Props) {
 }
 
 interface RowProps {
-  entry: Entry;
+  entry: ConversationSummary;
   nth: number;
-  go: (conv: Conv) => void;
+  go: (conv: ConversationId) => void;
   row: Record<string, unknown>;
 }
 
 function Row({ entry, nth, go, row }: RowProps) {
-  const { calls, unread } = entry;
+  const { mentions: calls, unread } = entry;
   const kind = calls || unread ? "news" : entry.is_muted ? "muted" : "";
   return (
     <button
       class={kind}
-      aria-current={entry.is_front ? "page" : undefined}
-      onClick={() => go(entry.conv)}
+      aria-current={entry.is_active ? "page" : undefined}
+      onClick={() => go(entry.id)}
       {...row}
     >
       {nth < 10 && (
@@ -95,8 +95,8 @@ function Row({ entry, nth, go, row }: RowProps) {
         </kbd>
       )}
       <bdi>{entry.name}</bdi>
-      {entry.is_closed && <Closed />}
-      {entry.has_draft && !entry.is_front && (
+      {entry.is_private && <Closed />}
+      {entry.has_draft && !entry.is_active && (
         <span class="draft" title="Half said">
           <span aria-hidden="true">…</span>
           <span class="unseen">half said</span>

@@ -2,7 +2,7 @@
 // line is in sight, it stays in sight.
 
 import { Component, createRef } from "preact";
-import type { Front, Line } from "../types";
+import type { ActiveConversation, TimelineEntry } from "../types";
 import { type Deeds, LineRow } from "./line";
 import type { Pane } from "./pane";
 import { rowsOf } from "./rows";
@@ -21,7 +21,7 @@ const CONTEXT = 90;
 interface Props {
   /** Where the page finds it. */
   handle: { current: Log | null };
-  front: Front;
+  front: ActiveConversation;
   now: number;
   pane: Pane;
   talk: Talk;
@@ -105,7 +105,7 @@ export class Log extends Component<Props, State> {
   }
 
   override componentDidUpdate(before: Props, _: unknown, mark: Mark | null) {
-    if (keyOf(before.front.conv) !== keyOf(this.props.front.conv)) {
+    if (keyOf(before.front.id) !== keyOf(this.props.front.id)) {
       this.#isAtEnd = true;
       this.#isPlaced = false;
       this.#shown = 0;
@@ -130,7 +130,7 @@ export class Log extends Component<Props, State> {
   #settle(mark: Mark | null) {
     const box = this.#box.current;
     if (!box) return;
-    if (!this.#isPlaced && this.props.front.lines.length) {
+    if (!this.#isPlaced && this.props.front.entries.length) {
       this.#isPlaced = true;
       const fresh = box.querySelector<HTMLElement>(".new");
       // If more is new than fits, one begins to read at the first new line.
@@ -168,10 +168,10 @@ export class Log extends Component<Props, State> {
     const lines = [...box.querySelectorAll<HTMLElement>("[data-line]")];
     const end = box.getBoundingClientRect().bottom + 2;
     const seen = firstFrom(lines, (line) => line.getBoundingClientRect().bottom > end);
-    const placed = front.lines.slice(0, seen).findLast((line) => line.state !== "sending");
+    const placed = front.entries.slice(0, seen).findLast((line) => line.delivery !== "sending");
     if (placed && placed.id !== this.#shown && document.visibilityState === "visible") {
       this.#shown = placed.id;
-      talk.act({ shown: placed.id });
+      talk.act({ mark_read: placed.id });
     }
     const isFar = this.#rest(box) > FAR || front.newer > 0;
     const below = isFar ? lines.length - seen + front.newer : 0;
@@ -186,7 +186,7 @@ export class Log extends Component<Props, State> {
 
   /** Whether the new lines begin above the screen. Somebody who saw that beginning is not told of it again. */
   #isNewAbove(box: HTMLElement): boolean {
-    const { first_new: firstNew, has_new_above: hasNewAbove } = this.props.front;
+    const { first_unread: firstNew, has_unread_above: hasNewAbove } = this.props.front;
     const fresh = box.querySelector(".new");
     const top = fresh && this.#topOf(fresh);
     if (top !== null && top >= 0 && top < box.clientHeight) this.#seenNew = firstNew;
@@ -206,8 +206,8 @@ export class Log extends Component<Props, State> {
    * Whether lines are read out to somebody who does not see them. He hears lines that come below those that are here,
    * but neither all lines of a conversation that opens, nor older ones.
    */
-  #readsOut(lines: Line[]): boolean {
-    const isHere = (line: Line | undefined) =>
+  #readsOut(lines: TimelineEntry[]): boolean {
+    const isHere = (line: TimelineEntry | undefined) =>
       line !== undefined && this.#box.current?.querySelector(`[data-line="${String(line.id)}"]`);
     if (!isHere(lines[0])) this.#isReadOut = false;
     else if (!isHere(lines.at(-1))) this.#isReadOut = true;
@@ -230,12 +230,12 @@ export class Log extends Component<Props, State> {
           role="log"
           aria-label={front.name}
           // Nothing is read out while one scrolls back, either.
-          aria-live={this.#readsOut(front.lines) && isLive ? "polite" : "off"}
+          aria-live={this.#readsOut(front.entries) && isLive ? "polite" : "off"}
           tabIndex={0}
           onScroll={this.#onScroll}
         >
-          <Above older={front.older} isEmpty={!front.lines.length} name={front.name} />
-          {rowsOf(front.lines, now).map((row) => {
+          <Above older={front.history} isEmpty={!front.entries.length} name={front.name} />
+          {rowsOf(front.entries, now).map((row) => {
             if ("day" in row)
               return (
                 <p key={row.day} class="day">
@@ -267,9 +267,17 @@ export class Log extends Component<Props, State> {
 }
 
 /** What is above the first line. */
-function Above({ older, isEmpty, name }: { older: Front["older"]; isEmpty: boolean; name: string }) {
-  if (older === "coming") return <p class="above">older lines are coming</p>;
-  if (older !== "nothing") return null;
+function Above({
+  older,
+  isEmpty,
+  name,
+}: {
+  older: ActiveConversation["history"];
+  isEmpty: boolean;
+  name: string;
+}) {
+  if (older === "loading") return <p class="above">older lines are coming</p>;
+  if (older !== "complete") return null;
   return (
     <p class="above">
       {isEmpty ? (

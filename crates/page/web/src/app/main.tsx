@@ -4,7 +4,7 @@ import "./app.css";
 import { render } from "preact";
 import { keep_page } from "../offline";
 import { type Coming, Session } from "../session";
-import type { Standing } from "../types";
+import type { ConnectionState } from "../types";
 import { App } from "./app";
 import { Enter } from "./enter";
 import { areGuestsOut } from "./guests";
@@ -42,7 +42,7 @@ async function open(): Promise<void> {
 /** Somebody gave a name at the door, perhaps with a password. */
 async function come(coming: Coming): Promise<void> {
   const talk = await begin(coming);
-  const isDecided = () => standingOf(talk) === "attached" || endOf(standingOf(talk)) !== null;
+  const isDecided = () => standingOf(talk) === "connected" || endOf(standingOf(talk)) !== null;
   await until(talk, isDecided, PATIENCE_MS);
   const why = endOf(standingOf(talk));
   if (why !== null) throw new Error(why);
@@ -50,11 +50,11 @@ async function come(coming: Coming): Promise<void> {
   show(talk);
 }
 
-const standingOf = (talk: Talk): Standing => talk.show({ lines: 0, upto: null }).standing;
+const standingOf = (talk: Talk): ConnectionState => talk.show({ count: 0, last: null }).connection;
 
 /** Why a session is over, if it is. */
-const endOf = (standing: Standing) =>
-  standing !== "attached" && "ended" in standing ? standing.ended : null;
+const endOf = (standing: ConnectionState) =>
+  standing !== "connected" && "closed" in standing ? standing.closed : null;
 
 function show(talk: Session): void {
   isAtDoor = false;
@@ -62,7 +62,7 @@ function show(talk: Session): void {
   const link = linkOf(location.hash);
   // The session itself uses invitations, since some doors are shut without one. An invitation stays in the address
   // until a server has let its person in: he may have to log in first.
-  if (letsIn(link)) void until(talk, () => standingOf(talk) === "attached").then(takeLink);
+  if (letsIn(link)) void until(talk, () => standingOf(talk) === "connected").then(takeLink);
   else {
     takeLink();
     if (link) void follow(talk, link);
@@ -95,18 +95,18 @@ function takeLink(): Link | null {
 }
 
 async function follow(talk: Talk, link: Link): Promise<void> {
-  const screen = () => talk.show({ lines: 0, upto: null });
+  const screen = () => talk.show({ count: 0, last: null });
   if ("person" in link) {
     const key = keyOf(link);
-    const isListed = () => screen().list.some((entry) => keyOf(entry.conv) === key);
+    const isListed = () => screen().conversations.some((entry) => keyOf(entry.id) === key);
     await until(talk, isListed, LIST_MS);
-    if (isListed()) talk.act({ go: link });
+    if (isListed()) talk.act({ open: link });
     return;
   }
   // Commands are not understood before the first conversation is there.
-  await until(talk, () => screen().front !== null);
-  if ("room" in link) talk.act({ find: link.room });
-  else talk.act({ run: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
+  await until(talk, () => screen().active !== null);
+  if ("room" in link) talk.act({ open_by_name: link.room });
+  else talk.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
 }
 
 /** Waits until that is so, or for that long. */

@@ -1,17 +1,17 @@
 // The mark is the cluster itself: a dot for each server, filled while it lives, ringed where one is, hollow when it
 // is gone.
 
-import type { ServerSeen } from "../types";
+import type { ServerStatus } from "../types";
 
 /** With more dots than this, the mark would tell nothing. */
 const DOTS = 9;
 
-const NONE: ServerSeen[] = ["s1", "s2", "s3"].map((name) => ({ name, is_up: true, is_mine: false }));
+const NONE: ServerStatus[] = ["s1", "s2", "s3"].map((name) => ({ name, is_up: true, is_current: false }));
 
 /** What the dots say, in words. */
-export function wordsOf(servers: ServerSeen[]): string {
+export function wordsOf(servers: ServerStatus[]): string {
   const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
-  const mine = servers.find((server) => server.is_mine);
+  const mine = servers.find((server) => server.is_current);
   const up = gone.length
     ? `${gone.join(", ")} ${gone.length > 1 ? "are" : "is"} gone`
     : `all ${String(servers.length)} servers are up`;
@@ -19,7 +19,7 @@ export function wordsOf(servers: ServerSeen[]): string {
 }
 
 /** Without servers: three that live. */
-export function Mark({ servers }: { servers?: ServerSeen[] }) {
+export function Mark({ servers }: { servers?: ServerStatus[] }) {
   const seen = (servers?.length ? servers : NONE).slice(0, DOTS);
   const size = seen.length > 5 ? 3.2 : 4.4;
   const dots = seen.map((server, at) => {
@@ -39,7 +39,7 @@ export function Mark({ servers }: { servers?: ServerSeen[] }) {
       {dots.map(({ server, x, y }) => (
         <g key={server.name}>
           <circle class={server.is_up ? "up" : "gone"} cx={x} cy={y} r={size} />
-          {server.is_mine && <circle class="mine" cx={x} cy={y} r={size + 3.2} />}
+          {server.is_current && <circle class="mine" cx={x} cy={y} r={size + 3.2} />}
         </g>
       ))}
     </svg>

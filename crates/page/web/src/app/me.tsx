@@ -27,7 +27,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
   const [theme, setTheme] = useState(own.theme);
   const [hasSound, setSound] = useState(own.hasSound);
   const [isTold, setTold] = useState(mayNotify());
-  useEffect(() => talk.act({ settle: "account" }), [talk]);
+  useEffect(() => talk.act({ account: "load_account" }), [talk]);
   const does = doer(onClose, command);
   return (
     <Sheet name="About me" look="card" beside={beside} onClose={onClose}>

@@ -1,6 +1,6 @@
 // What a person must know now: that no server answers, that the session is over, and once whether he wants calls.
 
-import type { Standing } from "../types";
+import type { ConnectionState } from "../types";
 import { askToNotify } from "./calls";
 import { own } from "./own";
 import { lasting } from "./times";
@@ -8,15 +8,15 @@ import { lasting } from "./times";
 /** How long there is no server before a person is told. A fail-over mostly takes less. */
 const PATIENCE_MS = 2000;
 
-export function Trouble({ standing, sinceMs }: { standing: Standing; sinceMs: number }) {
-  if (standing === "attached") return null;
-  if ("ended" in standing) {
+export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinceMs: number }) {
+  if (standing === "connected") return null;
+  if ("closed" in standing) {
     return (
       <div class="notice" role="alert">
         <p>
-          {standing.ended ? (
+          {standing.closed ? (
             <>
-              This session is over: <bdi>{standing.ended}</bdi>
+              This session is over: <bdi>{standing.closed}</bdi>
             </>
           ) : (
             "You left."
@@ -28,7 +28,7 @@ export function Trouble({ standing, sinceMs }: { standing: Standing; sinceMs: nu
       </div>
     );
   }
-  const { why } = standing.connecting;
+  const { errors: why } = standing.connecting;
   if (sinceMs < PATIENCE_MS) return null;
   return (
     <div class="notice warm" role="status">

@@ -1,7 +1,7 @@
 // What is open over the page: one thing at a time.
 
 import type { ComponentChildren } from "preact";
-import type { Act, Screen } from "../types";
+import type { Action, Snapshot } from "../types";
 import { AccountSheet, type Wish } from "./account";
 import { PersonCard, RoomCard } from "./cards";
 import { GroupSheet } from "./group";
@@ -31,24 +31,24 @@ export type Open =
 
 interface Props {
   open: Open;
-  screen: Screen;
+  screen: Snapshot;
   talk: Talk;
   /** Forgets the account in this browser. */
   leave: () => void;
   list: ComponentChildren;
   crowd: ComponentChildren;
-  act: (act: Act) => void;
+  act: (act: Action) => void;
   /** Does something that leads to another conversation. */
-  go: (act: Act) => void;
+  go: (act: Action) => void;
   command: (text: string) => void;
   setOpen: (open: Open | null) => void;
 }
 
 export function Opened(props: Props) {
   const { open, screen, talk, leave, list, crowd, act, go, command, setOpen } = props;
-  const { front, me, clock_ms: now } = screen;
+  const { active: front, me, clock_ms: now } = screen;
   const onClose = () => setOpen(null);
-  if (open === "jump") return <Jump list={screen.list} act={go} onClose={onClose} />;
+  if (open === "jump") return <Jump list={screen.conversations} act={go} onClose={onClose} />;
   if (open === "keys") return <KeysSheet onClose={onClose} />;
   if (open === "group") return <GroupSheet {...{ screen, command, onClose }} />;
   if (open === "owner")
@@ -72,7 +72,7 @@ export function Opened(props: Props) {
   }
   if (open.what === "account")
     return <AccountSheet {...{ talk, me, now, leave, onClose }} wish={open.wish} />;
-  const { people } = front.crowd;
+  const { people } = front.members;
   const mine = people.find((person) => person.nick === me);
   const card = { beside: open.beside, onClose, command };
   const isMe = open.what === "person" && (mine ? mine.account === open.account : open.nick === me);
@@ -82,26 +82,26 @@ export function Opened(props: Props) {
         {...card}
         talk={talk}
         me={me}
-        isAway={mine !== undefined && mine.state !== "here"}
+        isAway={mine !== undefined && mine.presence !== "online"}
         open={setOpen}
       />
     );
   }
   // In a conversation of two, the card of the other one is that of the conversation.
-  if (open.what === "room" || "person" in front.conv) {
-    const isMuted = screen.list.some((entry) => entry.is_front && entry.is_muted);
+  if (open.what === "room" || "person" in front.id) {
+    const isMuted = screen.conversations.some((entry) => entry.is_active && entry.is_muted);
     const mute = () => {
       onClose();
-      act({ mute: [front.conv, isMuted ? "off" : "on"] });
+      act(isMuted ? { unmute: front.id } : { mute: front.id });
     };
     return (
       <RoomCard
         {...card}
         front={front}
-        rules={talk.affairs().rules}
+        rules={front.rules}
         isMuted={isMuted}
         mute={mute}
-        leave={() => go({ leave: front.conv })}
+        leave={() => go({ leave: front.id })}
         invite={() => setOpen("invite")}
       />
     );
@@ -115,10 +115,10 @@ export function Opened(props: Props) {
       account={account}
       nick={person?.nick ?? open.nick}
       person={person}
-      rank={front.rank}
+      rank={front.role}
       now={now}
       // By the account, since somebody else may have the name by now.
-      write={() => go({ go: { person: account } })}
+      write={() => go({ open: { person: account } })}
     />
   );
 }

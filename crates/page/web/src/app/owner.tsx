@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Affair, Place, Resident } from "../types";
+import type { AccountAction, RoomSummary, UserSummary } from "../types";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
@@ -22,12 +22,12 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
   const [letters, setLetters] = useState("");
   const [part, setPart] = useState<"People" | "Rooms">("People");
   useEffect(() => {
-    talk.act({ settle: "people" });
-    talk.act({ settle: "rooms" });
+    talk.act({ account: "load_users" });
+    talk.act({ account: "load_rooms" });
   }, [talk]);
-  const { people, rooms, outcome } = talk.affairs();
+  const { users: people, rooms, status: outcome } = talk.affairs();
   const fits = (name: string) => name.toLowerCase().includes(letters.trim().toLowerCase());
-  const settle = (affair: Affair) => () => talk.act({ settle: affair });
+  const settle = (affair: AccountAction) => () => talk.act({ account: affair });
   const found =
     part === "People"
       ? people
@@ -37,7 +37,7 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
       : rooms
           .filter((one) => fits(one.name))
           .sort((a, b) => a.name.localeCompare(b.name))
-          .map((one) => <Room key={one.room} one={one} people={people} talk={talk} />);
+          .map((one) => <Room key={one.id} one={one} people={people} talk={talk} />);
   return (
     <Sheet name="The cluster" look="middle wide" onClose={onClose}>
       <h2>The cluster is yours</h2>
@@ -88,19 +88,19 @@ function Row({ name, note, children }: { name: string; note: string; children: C
 }
 
 interface SomebodyProps {
-  one: Resident;
+  one: UserSummary;
   now: number;
-  settle: (affair: Affair) => () => void;
+  settle: (affair: AccountAction) => () => void;
 }
 
 function Somebody({ one, now, settle }: SomebodyProps) {
-  const { account, nick, rank, state, suspended } = one;
-  const since = state !== "here" && "gone" in state ? state.gone.since_ms : 0;
+  const { account, nick, role: rank, presence: state, suspended } = one;
+  const since = state !== "online" && "offline" in state ? state.offline.since_ms : 0;
   const notes = [
-    rank === "founder" ? "owner" : rank === "op" ? "invites people" : "",
+    rank === "founder" ? "owner" : rank === "moderator" ? "invites people" : "",
     suspended === null ? "" : "shut out",
     one.is_registered ? "" : "guest",
-    state === "here" ? "here" : since ? `away for ${lasting(Math.max(now - since, 0))}` : "away",
+    state === "online" ? "here" : since ? `away for ${lasting(Math.max(now - since, 0))}` : "away",
   ];
   return (
     <Row name={nick} note={notes.filter(Boolean).join(", ")}>
@@ -108,22 +108,24 @@ function Somebody({ one, now, settle }: SomebodyProps) {
       {rank === "founder" ? (
         <p>Yours. It can be given to somebody else here.</p>
       ) : suspended !== null ? (
-        <button onClick={settle({ restore: account })}>Let him come again</button>
+        <button onClick={settle({ unsuspend: account })}>Let him come again</button>
       ) : (
         <>
-          <button onClick={settle({ office: [account, rank === "op" ? "member" : "op"] })}>
-            {rank === "op" ? "No longer let him invite people" : "Let him invite people, too"}
+          <button
+            onClick={settle({ set_cluster_role: [account, rank === "moderator" ? "member" : "moderator"] })}
+          >
+            {rank === "moderator" ? "No longer let him invite people" : "Let him invite people, too"}
           </button>
           <button class="warm" onClick={settle({ suspend: [account, ""] })}>
             Shut him out of the cluster
           </button>
-          <button class="warm" onClick={settle({ office: [account, "founder"] })}>
+          <button class="warm" onClick={settle({ set_cluster_role: [account, "founder"] })}>
             Give him the cluster
           </button>
         </>
       )}
-      {!one.is_registered && state !== "here" && (
-        <button class="warm" onClick={settle({ free: account })}>
+      {!one.is_registered && state !== "online" && (
+        <button class="warm" onClick={settle({ release_name: account })}>
           Free his name
         </button>
       )}
@@ -131,20 +133,22 @@ function Somebody({ one, now, settle }: SomebodyProps) {
   );
 }
 
-function Room({ one, people, talk }: { one: Place; people: Resident[]; talk: Talk }) {
+function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; talk: Talk }) {
   const [nick, setNick] = useState("");
   const members = `${String(one.members)} ${one.members === 1 ? "member" : "members"}`;
   return (
-    <Row name={one.name} note={one.ops ? members : `${members}, nobody looks after it`}>
-      {one.ops ? (
-        <p>It has {one.ops === 1 ? "somebody" : `${String(one.ops)} people`} who look after it.</p>
+    <Row name={one.name} note={one.moderators ? members : `${members}, nobody looks after it`}>
+      {one.moderators ? (
+        <p>
+          It has {one.moderators === 1 ? "somebody" : `${String(one.moderators)} people`} who look after it.
+        </p>
       ) : (
         <Settle
           talk={talk}
           does="Make him op"
           affair={() => {
             const account = people.find((person) => person.nick === nick.trim())?.account;
-            return account === undefined ? null : { op: [one.room, account] };
+            return account === undefined ? null : { appoint_moderator: [one.id, account] };
           }}
         >
           <Field name="A member who shall look after it" value={nick} set={setNick} />

@@ -1,7 +1,7 @@
 // Which lines of the conversation in front are in the document: a window of at most `MOST` lines, which moves with what
 // somebody reads, however far he scrolls.
 
-import type { Front, Line, Screen } from "../types";
+import type { ActiveConversation, TimelineEntry, Snapshot } from "../types";
 import { type Talk, keyOf } from "./talk";
 
 /** Lines at first. */
@@ -12,7 +12,7 @@ export const STEP = 50;
 export const MOST = 200;
 
 /** Whether a line has a place among all others. Lines on their way have none yet. */
-const isPlaced = (line: Line) => line.state !== "sending";
+const isPlaced = (line: TimelineEntry) => line.delivery !== "sending";
 
 export class Pane {
   #talk: Talk;
@@ -22,7 +22,7 @@ export class Pane {
   #upto: number | null = null;
   /** Known lines below it, the nearest first. */
   #below: number[] = [];
-  #front: Front | null = null;
+  #front: ActiveConversation | null = null;
   /** The conversation whose first new line is being looked for. */
   #seeksIn: string | null = null;
   #hasFound = false;
@@ -37,12 +37,12 @@ export class Pane {
   }
 
   /** The screen now. `anchor` is the highest line in sight, which must stay; null: the newest lines are in sight. */
-  see(anchor: number | null): Screen {
-    const before = this.#front?.lines ?? [];
+  see(anchor: number | null): Snapshot {
+    const before = this.#front?.entries ?? [];
     let screen = this.#ask();
-    const conv = screen.front ? keyOf(screen.front.conv) : "";
-    const isGone = this.#upto !== null && screen.front?.lines.at(-1)?.id !== this.#upto;
-    const firstNew = conv === this.#seeksIn ? (screen.front?.first_new ?? null) : null;
+    const conv = screen.active ? keyOf(screen.active.id) : "";
+    const isGone = this.#upto !== null && screen.active?.entries.at(-1)?.id !== this.#upto;
+    const firstNew = conv === this.#seeksIn ? (screen.active?.first_unread ?? null) : null;
     if (firstNew !== null) {
       this.#goTo(firstNew);
       screen = this.#ask();
@@ -51,7 +51,7 @@ export class Pane {
       this.newest();
       screen = this.#ask();
     } else if (this.#upto === null && anchor !== null) {
-      while (!this.#has(anchor) && this.#count < MOST && this.#front?.older === "here") {
+      while (!this.#has(anchor) && this.#count < MOST && this.#front?.history === "loaded") {
         this.#count += STEP;
         screen = this.#ask();
       }
@@ -66,16 +66,16 @@ export class Pane {
   /** Moves the window up, or has older lines fetched. Returns whether something else is to be drawn. */
   up(): boolean {
     const front = this.#front;
-    if (front?.older === "perhaps") this.#talk.act("older");
-    if (front?.older !== "here") return false;
-    this.#count = front.lines.length + STEP;
-    const last = front.lines.findLastIndex(
-      (line, at) => isPlaced(line) && at < front.lines.length + MOST - this.#count,
+    if (front?.history === "unloaded") this.#talk.act("load_older");
+    if (front?.history !== "loaded") return false;
+    this.#count = front.entries.length + STEP;
+    const last = front.entries.findLastIndex(
+      (line, at) => isPlaced(line) && at < front.entries.length + MOST - this.#count,
     );
     if (this.#count <= MOST || last < 0) return true;
-    const cut = front.lines.slice(last + 1).filter(isPlaced);
+    const cut = front.entries.slice(last + 1).filter(isPlaced);
     this.#below = [...cut.map((line) => line.id), ...this.#below];
-    this.#upto = front.lines[last]?.id ?? null;
+    this.#upto = front.entries[last]?.id ?? null;
     this.#count = MOST;
     return true;
   }
@@ -84,14 +84,14 @@ export class Pane {
   down(): boolean {
     const front = this.#front;
     if (this.#upto === null || !front) return false;
-    this.#count = Math.min(MOST, front.lines.length + Math.min(STEP, front.newer));
+    this.#count = Math.min(MOST, front.entries.length + Math.min(STEP, front.newer));
     if (front.newer <= STEP) {
       this.#upto = null;
       this.#below = [];
       return true;
     }
     if (this.#below.length < STEP) {
-      const below = this.#talk.show({ lines: front.newer, upto: null }).front?.lines ?? [];
+      const below = this.#talk.show({ count: front.newer, last: null }).active?.entries ?? [];
       this.#below = below.filter(isPlaced).map((line) => line.id);
     }
     this.#upto = this.#below[STEP - 1] ?? null;
@@ -102,9 +102,9 @@ export class Pane {
   /** Moves the window to the first new line as soon as that is here. */
   seekNew(): void {
     const front = this.#front;
-    if (!front || (front.first_new === null && !front.has_new_above)) return;
+    if (!front || (front.first_unread === null && !front.has_unread_above)) return;
     this.#seeksIn = this.#conv;
-    this.#talk.act("first_new");
+    this.#talk.act("load_first_unread");
   }
 
   /** Whether the window went there since the last call of this. */
@@ -133,18 +133,18 @@ export class Pane {
     this.down();
   }
 
-  #ask(): Screen {
-    const screen = this.#talk.show({ lines: this.#count, upto: this.#upto });
-    this.#front = screen.front;
+  #ask(): Snapshot {
+    const screen = this.#talk.show({ count: this.#count, last: this.#upto });
+    this.#front = screen.active;
     return screen;
   }
 
   #has(id: number): boolean {
-    return this.#front?.lines.some((line) => line.id === id) ?? false;
+    return this.#front?.entries.some((line) => line.id === id) ?? false;
   }
 
   /** More lines came below than fit: the window stays where it was. */
-  #hold(lines: Line[], anchor: number): void {
+  #hold(lines: TimelineEntry[], anchor: number): void {
     const at = lines.findIndex((line) => line.id === anchor);
     const last = lines.slice(0, at + MOST / 2).findLast(isPlaced);
     this.#upto = at < 0 ? null : (last?.id ?? null);

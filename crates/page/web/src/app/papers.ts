@@ -1,28 +1,28 @@
 // What the fake session tells beside the conversations: devices, the people of the cluster, its rooms.
 
-import type { Device, Place, Resident } from "../types";
+import type { DeviceSummary, RoomSummary, UserSummary } from "../types";
 import { MINUTE, NOW } from "./ship";
 
-export const devices = (nick: string): Device[] => [
-  { id: "here", name: "Chrome on Linux 5120", since_ms: NOW - 5 * MINUTE, is_this: true },
-  { id: "lost", name: `${nick}'s phone`, since_ms: NOW - 90_000 * MINUTE, is_this: false },
+export const devices = (nick: string): DeviceSummary[] => [
+  { id: "here", name: "Chrome on Linux 5120", since_ms: NOW - 5 * MINUTE, is_current: true },
+  { id: "lost", name: `${nick}'s phone`, since_ms: NOW - 90_000 * MINUTE, is_current: false },
 ];
 
-export const crew = (): Resident[] =>
+export const crew = (): UserSummary[] =>
   ["bosun", "cook", "radio", "skipper", "stowaway"].map((nick, nth) => ({
     account: `account-${nick}`,
     nick,
     is_registered: nth < 3,
-    state: nth % 2 ? { gone: { since_ms: NOW - nth * 100 * MINUTE } } : "here",
+    presence: nth % 2 ? { offline: { since_ms: NOW - nth * 100 * MINUTE } } : "online",
     rooms: nth,
-    rank: nth ? (nth === 3 ? "op" : "member") : "founder",
+    role: nth ? (nth === 3 ? "moderator" : "member") : "founder",
     suspended: nick === "stowaway" ? "your account is suspended: no ticket" : null,
   }));
 
-export const decks = (): Place[] =>
+export const decks = (): RoomSummary[] =>
   ["deck", "engine-room", "galley"].map((name, nth) => ({
-    room: `room-${name}`,
+    id: `room-${name}`,
     name,
     members: 6 - nth,
-    ops: nth % 2 ? 0 : 1,
+    moderators: nth % 2 ? 0 : 1,
   }));

@@ -1,6 +1,6 @@
 // What stands between the lines, and which of them belong together. Only the lines decide it.
 
-import type { Line } from "../types";
+import type { TimelineEntry } from "../types";
 import { dateOf, dayOf } from "./times";
 
 /** Lines that one person says within this time stand below his name together. */
@@ -10,13 +10,13 @@ export type Row =
   | { day: string }
   | { isNew: true }
   /** `isMore`: it is by the same person as the one before. */
-  | { line: Line; isMore: boolean };
+  | { line: TimelineEntry; isMore: boolean };
 
 /** The rows of a window of lines. The first one always tells its day. `now` is the servers' clock. */
-export function rowsOf(lines: Line[], now: number): Row[] {
+export function rowsOf(lines: TimelineEntry[], now: number): Row[] {
   const rows: Row[] = [];
   let day = 0;
-  let before: Line | null = null;
+  let before: TimelineEntry | null = null;
   for (const line of lines) {
     const time = line.time_ms || now;
     const today = time ? dateOf(time) : day;
@@ -25,7 +25,7 @@ export function rowsOf(lines: Line[], now: number): Row[] {
       day = today;
       before = null;
     }
-    if (line.first_unread) {
+    if (line.is_first_unread) {
       rows.push({ isNew: true });
       before = null;
     }
@@ -35,9 +35,9 @@ export function rowsOf(lines: Line[], now: number): Row[] {
   return rows;
 }
 
-function goesOn(before: Line, line: Line): boolean {
+function goesOn(before: TimelineEntry, line: TimelineEntry): boolean {
   const isOneSpeaker =
-    before.kind === "said" && line.kind === "said" && before.who?.account === line.who?.account;
+    before.kind === "message" && line.kind === "message" && before.author?.account === line.author?.account;
   const isSoon = !line.time_ms || !before.time_ms || line.time_ms - before.time_ms < TOGETHER_MS;
   return isOneSpeaker && isSoon;
 }

@@ -2,13 +2,13 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Affair } from "../types";
+import type { AccountAction } from "../types";
 import type { Talk } from "./talk";
 
 interface Props {
   talk: Talk;
   /** What is sent; null: something is missing. */
-  affair: () => Affair | null;
+  affair: () => AccountAction | null;
   /** What the button says. */
   does: string;
   onDone?: () => void;
@@ -17,7 +17,7 @@ interface Props {
 
 export function Settle({ talk, affair, does, onDone, children }: Props) {
   const [isSent, setSent] = useState(false);
-  const outcome = isSent ? talk.affairs().outcome : "nothing";
+  const outcome = isSent ? talk.affairs().status : "idle";
   const done = useRef(onDone);
   done.current = onDone;
   useEffect(() => {
@@ -30,14 +30,14 @@ export function Settle({ talk, affair, does, onDone, children }: Props) {
       onSubmit={(event) => {
         event.preventDefault();
         const wanted = affair();
-        if (!wanted || outcome === "asked") return;
+        if (!wanted || outcome === "pending") return;
         setSent(true);
-        talk.act({ settle: wanted });
+        talk.act({ account: wanted });
       }}
     >
       {children}
-      <button class="strong" aria-disabled={outcome === "asked"}>
-        {outcome === "asked" ? "One moment…" : does}
+      <button class="strong" aria-disabled={outcome === "pending"}>
+        {outcome === "pending" ? "One moment…" : does}
       </button>
       {typeof outcome === "object" && (
         <p class="warm" role="alert">

@@ -1,20 +1,20 @@
 // The ship of the fake session: who is on it, and what was said.
 
-import type { Conv, Line, Person, Span } from "../types";
+import type { ConversationId, TimelineEntry, Member, TextSpan } from "../types";
 
 export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
 export const MINUTE = 60_000;
 
 /** A conversation as the fake keeps it. */
 export interface Place {
-  conv: Conv;
+  conv: ConversationId;
   name: string;
   topic: string;
   pins: number;
-  lines: Line[];
+  lines: TimelineEntry[];
   /** Lines that must be fetched before they are shown. */
-  far: Line[];
-  people: Person[];
+  far: TimelineEntry[];
+  people: Member[];
   draft: string;
   unread: number;
   calls: number;
@@ -26,63 +26,68 @@ export interface Place {
   silence: string | null;
 }
 
-export const room = (name: string): Conv => ({ room: `room-${name}` });
-export const person = (nick: string): Conv => ({ person: `account-${nick}` });
+export const room = (name: string): ConversationId => ({ room: `room-${name}` });
+export const person = (nick: string): ConversationId => ({ person: `account-${nick}` });
 
 let lastId = 0;
 
 /** A line that is safe on the servers. */
-export function line(kind: Line["kind"], nick: string, text: Span[] | string, minutesAgo = 0): Line {
+export function line(
+  kind: TimelineEntry["kind"],
+  nick: string,
+  text: TextSpan[] | string,
+  minutesAgo = 0,
+): TimelineEntry {
   const spans = typeof text === "string" ? spansOf(text) : text;
   return {
     id: ++lastId,
     kind,
-    who: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun" } : null,
+    author: nick ? { account: `account-${nick}`, nick, is_me: nick === "bosun" } : null,
     time_ms: NOW - minutesAgo * MINUTE,
     text: spans,
-    state: "safe",
-    calls: nick !== "bosun" && spans.some((span) => "me" in span),
-    first_unread: false,
+    delivery: "replicated",
+    mentions_me: nick !== "bosun" && spans.some((span) => "highlight" in span),
+    is_first_unread: false,
   };
 }
 
 /** Roughly what the view makes of a text. */
-export function spansOf(text: string): Span[] {
+export function spansOf(text: string): TextSpan[] {
   const pieces =
     /```\n([^]*?)\n```|`([^`\n]+)`|(https?:\/\/[^\s),]*[\w/])|(@?bosun\b)|(@(?:cook|radio|skipper|engineer)\b)/g;
-  const spans: Span[] = [];
+  const spans: TextSpan[] = [];
   let at = 0;
   for (const found of text.matchAll(pieces)) {
     if (found.index > at) spans.push({ text: text.slice(at, found.index) });
     const [whole, block, code, link, me, name] = found;
     at = found.index + whole.length;
-    if (block !== undefined) spans.push({ block });
+    if (block !== undefined) spans.push({ code_block: block });
     else if (code !== undefined) spans.push({ code });
     else if (link !== undefined) spans.push({ link });
-    else if (me !== undefined) spans.push({ me });
-    else if (name !== undefined) spans.push({ name });
+    else if (me !== undefined) spans.push({ highlight: me });
+    else if (name !== undefined) spans.push({ mention: name });
   }
   if (at < text.length) spans.push({ text: text.slice(at) });
   return spans;
 }
 
-const here = (nick: string, rank: Person["rank"] = "member"): Person => ({
+const here = (nick: string, rank: Member["role"] = "member"): Member => ({
   account: `account-${nick}`,
   nick,
-  rank,
-  state: "here",
+  role: rank,
+  presence: "online",
 });
 
-const CREW: Person[] = [
+const CREW: Member[] = [
   here("bosun"),
   here("cook"),
   here("radio"),
   here("skipper", "founder"),
-  { ...here("engineer"), state: { away: { since_ms: NOW - 20 * MINUTE, why: "under the winch" } } },
-  { ...here("mate"), state: { gone: { since_ms: NOW - 190 * MINUTE } } },
+  { ...here("engineer"), presence: { away: { since_ms: NOW - 20 * MINUTE, reason: "under the winch" } } },
+  { ...here("mate"), presence: { offline: { since_ms: NOW - 190 * MINUTE } } },
 ];
 
-export function place(conv: Conv, name: string, more: Partial<Place> = {}): Place {
+export function place(conv: ConversationId, name: string, more: Partial<Place> = {}): Place {
   return {
     conv,
     name,
@@ -102,7 +107,7 @@ export function place(conv: Conv, name: string, more: Partial<Place> = {}): Plac
   };
 }
 
-const first = (line: Line): Line => ({ ...line, first_unread: true });
+const first = (line: TimelineEntry): TimelineEntry => ({ ...line, is_first_unread: true });
 
 /** The ship as it is at half past five. */
 export function ship(): Place[] {
@@ -114,32 +119,37 @@ export function ship(): Place[] {
       pins: 2,
       lines: [
         line(
-          "said",
+          "message",
           "skipper",
           "The wind turns to south-west tonight, 6 to 7. Second anchor before dinner, please.",
           92,
         ),
-        line("said", "engineer", "On it. The port winch still slips, so I need a second pair of hands.", 90),
-        line("said", "engineer", "After that it comes apart. I have the parts.", 89),
-        line("said", "radio", forecast, 74),
-        line("happened", "skipper", "skipper set the topic: Anchor watch from eight. Harnesses on.", 60),
+        line(
+          "message",
+          "engineer",
+          "On it. The port winch still slips, so I need a second pair of hands.",
+          90,
+        ),
+        line("message", "engineer", "After that it comes apart. I have the parts.", 89),
+        line("message", "radio", forecast, 74),
+        line("event", "skipper", "skipper set the topic: Anchor watch from eight. Harnesses on.", 60),
         first(
           line(
-            "said",
+            "message",
             "cook",
             "@bosun dinner at seven. It's soup, and it stays in the plate if you anchor well.",
             3,
           ),
         ),
-        line("said", "bosun", "Anchor is out, sixty metres of chain.", 1),
-        { ...line("said", "bosun", "It holds.", 1), state: "sending" },
+        line("message", "bosun", "Anchor is out, sixty metres of chain.", 1),
+        { ...line("message", "bosun", "It holds.", 1), delivery: "sending" },
       ],
     }),
     place(room("engine-room"), "engine-room", {
       topic: "Oil, heat, noise",
       unread: 12,
       lines: Array.from({ length: 12 }, (_, n) => {
-        const one = line("said", n % 3 ? "engineer" : "mate", ENGINE[n % ENGINE.length] ?? "", 60 - n);
+        const one = line("message", n % 3 ? "engineer" : "mate", ENGINE[n % ENGINE.length] ?? "", 60 - n);
         return n ? one : first(one);
       }),
     }),
@@ -149,23 +159,23 @@ export function ship(): Place[] {
       unread: 3,
       calls: 2,
       lines: [
-        line("said", "skipper", "Eight to midnight: @bosun and radio.", 40),
-        first(line("said", "skipper", "bosun, can you take the dog watch too?", 12)),
-        line("said", "mate", "I can, if he can't.", 11),
+        line("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
+        first(line("message", "skipper", "bosun, can you take the dog watch too?", 12)),
+        line("message", "mate", "I can, if he can't.", 11),
       ],
     }),
     place(room("galley"), "galley", {
-      lines: [line("done", "cook", "stirs the soup", 30)],
+      lines: [line("emote", "cook", "stirs the soup", 30)],
       draft: "is there any coffee",
     }),
     place(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
     place(person("radio"), "radio", {
       unread: 1,
       calls: 1,
-      lines: [first(line("said", "radio", "Your mother called. She says: socks.", 8))],
+      lines: [first(line("message", "radio", "Your mother called. She says: socks.", 8))],
     }),
     place(person("cook"), "cook", {
-      lines: [line("said", "bosun", "Is there bread?", 300), line("said", "cook", "There was.", 299)],
+      lines: [line("message", "bosun", "Is there bread?", 300), line("message", "cook", "There was.", 299)],
     }),
   ];
 }
@@ -179,11 +189,11 @@ const ENGINE = [
 ];
 
 /** Older lines than all others, each with its number in it. */
-export function longAgo(count: number): Line[] {
+export function longAgo(count: number): TimelineEntry[] {
   const who = ["skipper", "engineer", "radio", "cook", "mate"];
   return Array.from({ length: count }, (_, n) => {
     const words = ENGINE[n % ENGINE.length] ?? "";
     const text = n % 17 ? `${String(n)}: ${words.repeat(1 + (n % 4))}` : `${String(n)}:\n${words}\n${words}`;
-    return line("said", who[Math.floor(n / 3) % who.length] ?? "", text, 200 + (count - n) * 7);
+    return line("message", who[Math.floor(n / 3) % who.length] ?? "", text, 200 + (count - n) * 7);
   });
 }

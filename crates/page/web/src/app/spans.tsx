@@ -1,7 +1,7 @@
 // The parts of a text. Whatever people write becomes text nodes in `<bdi>`: it is never read as anything else, and does
 // not change the direction of what stands beside it.
 
-import type { Line, Span } from "../types";
+import type { TimelineEntry, TextSpan } from "../types";
 import { hueOf } from "./hue";
 
 /** Matches if the first letter with a direction is one that is written to the left. */
@@ -16,11 +16,11 @@ function isSafe(link: string): boolean {
   }
 }
 
-function Piece({ span }: { span: Exclude<Span, { block: string }> }) {
+function Piece({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
   if ("text" in span) return <>{span.text}</>;
   if ("code" in span) return <code>{span.code}</code>;
-  if ("me" in span) return <mark>{span.me}</mark>;
-  if ("name" in span) return <b class={hueOf(span.name.replace(/^@/, ""))}>{span.name}</b>;
+  if ("highlight" in span) return <mark>{span.highlight}</mark>;
+  if ("mention" in span) return <b class={hueOf(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
   if (!isSafe(span.link)) return <>{span.link}</>;
   return (
     <a href={span.link} target="_blank" rel="noopener noreferrer">
@@ -30,23 +30,25 @@ function Piece({ span }: { span: Exclude<Span, { block: string }> }) {
 }
 
 /** A text: most of it flows in `<bdi>`, and lines of code stand between in boxes of their own. */
-export function Text({ text }: { text: Span[] }) {
+export function Text({ text }: { text: TextSpan[] }) {
   const parts = [];
   for (let at = 0; at < text.length;) {
     const span = text[at];
-    if (span && "block" in span) {
+    if (span && "code_block" in span) {
       parts.push(
         <pre key={at} tabIndex={0}>
-          <bdi>{span.block}</bdi>
+          <bdi>{span.code_block}</bdi>
         </pre>,
       );
       at += 1;
       continue;
     }
-    const end = text.findIndex((span, n) => n > at && "block" in span);
+    const end = text.findIndex((span, n) => n > at && "code_block" in span);
     const flow = text.slice(at, end < 0 ? text.length : end);
     parts.push(
-      <bdi key={at}>{flow.map((span, n) => ("block" in span ? null : <Piece key={n} span={span} />))}</bdi>,
+      <bdi key={at}>
+        {flow.map((span, n) => ("code_block" in span ? null : <Piece key={n} span={span} />))}
+      </bdi>,
     );
     at += flow.length;
   }
@@ -54,7 +56,7 @@ export function Text({ text }: { text: Span[] }) {
 }
 
 /** `rtl` for a text that is written to the left. */
-export function directionOf(text: Line["text"]): "rtl" | undefined {
+export function directionOf(text: TimelineEntry["text"]): "rtl" | undefined {
   const first = text.flatMap((span) => Object.values(span)).join("");
   return LEFTWARD.test(first) ? "rtl" : undefined;
 }

@@ -1,17 +1,17 @@
 // What the page needs of a session. The real one talks to the servers; `fake.ts` plays a ship.
 
-import type { Act, Affairs, Call, Conv, Look, Screen } from "../types";
+import type { Action, AccountState, ChatNotification, ConversationId, Viewport, Snapshot } from "../types";
 
 export interface Talk {
-  act(act: Act): void;
-  show(look: Look): Screen;
-  affairs(): Affairs;
+  act(act: Action): void;
+  show(look: Viewport): Snapshot;
+  affairs(): AccountState;
   complete(before: string): string[];
   onChange(then: () => void): () => void;
-  onCall(then: (call: Call) => void): () => void;
+  onCall(then: (call: ChatNotification) => void): () => void;
 }
 
 /** A text that is the same for the same conversation, and for no other. */
-export function keyOf(conv: Conv): string {
+export function keyOf(conv: ConversationId): string {
   return "room" in conv ? `#${conv.room}` : `@${conv.person}`;
 }

@@ -9,7 +9,7 @@ import { Browser, type Page } from "./browser.js";
 import { NO_GUESTS, Servers } from "./servers.js";
 
 const [S1, S2] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
-const look = { lines: 20, upto: null };
+const look = { count: 20, last: null };
 let servers: Servers;
 let browser: Browser;
 
@@ -33,15 +33,15 @@ const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: 30_
 async function open(page: Page): Promise<Session> {
   const session = await Session.open({}, page);
   await until(() => {
-    expect(session.show(look).standing).toBe("attached");
-    expect(session.show(look).front?.name).toBe("lobby");
+    expect(session.show(look).connection).toBe("connected");
+    expect(session.show(look).active?.name).toBe("lobby");
   });
   return session;
 }
 
 function say(session: Session, text: string): void {
-  session.act({ draft: text });
-  session.act("enter");
+  session.act({ set_draft: text });
+  session.act("submit");
 }
 
 const said = () => servers.said.map(({ text }) => text);
@@ -88,11 +88,11 @@ test("a page that is reloaded with its server dead has account, draft and unsent
   const { me } = session.show(look);
   for (const page of servers.pages) servers.kill(page);
   say(session, "is anybody there");
-  session.act({ draft: "half a sen" });
+  session.act({ set_draft: "half a sen" });
   const after = browser.open(S1, before);
   servers.dead.delete(S2);
   const again = await open(after);
-  expect(again.show(look)).toMatchObject({ me, front: { draft: "half a sen" } });
+  expect(again.show(look)).toMatchObject({ me, active: { draft: "half a sen" } });
   await until(() => expect(said()).toEqual(["is anybody there"]));
 });
 
@@ -152,7 +152,7 @@ test("whoever has no account here where no guests come in is sent back to the do
 
 test("whoever has to log in again finds what he left half said, also if he is refused at first", async () => {
   const before = browser.open(S1);
-  (await open(before)).act({ draft: "half a sen" });
+  (await open(before)).act({ set_draft: "half a sen" });
   const page = browser.open(S1, before);
   servers.locked = true;
   const session = await Session.open({}, page);
@@ -162,7 +162,7 @@ test("whoever has to log in again finds what he left half said, also if he is re
   await Promise.all([locked(), session.come({ name: "ann" })]);
   [servers.guests, servers.accounts] = [true, 0];
   await session.come({ name: "ann" });
-  await until(() => expect(session.show(look).front?.draft).toBe("half a sen"));
+  await until(() => expect(session.show(look).active?.draft).toBe("half a sen"));
 });
 
 test("a page that nobody sees knows that after its session began anew", async () => {
@@ -176,9 +176,9 @@ test("a page that nobody sees knows that after its session began anew", async ()
 
 test("a room is the same one in any spelling, by the browser's own tables", async () => {
   const session = await open(browser.open(S1));
-  for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ find: name });
-  await until(() => expect(session.show(look).front?.name).toBe("Cafe\u0301"));
-  expect(session.show(look).list).toHaveLength(2);
+  for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ open_by_name: name });
+  await until(() => expect(session.show(look).active?.name).toBe("Cafe\u0301"));
+  expect(session.show(look).conversations).toHaveLength(2);
 });
 
 test("a browser in which storage is forbidden opens the page all the same", async () => {

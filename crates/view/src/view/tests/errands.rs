@@ -14,11 +14,11 @@ use chatty_core::chat::features::whom::Whom;
 use chatty_core::id::DeviceId;
 
 use super::*;
-use crate::affairs::{Affair, Outcome};
+use crate::model::{AccountAction, RequestStatus};
 
 fn begun() -> Face {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     face
 }
 
@@ -225,7 +225,7 @@ fn one_goes_through_the_list_by_numbers_and_names() {
     let mut face = begun();
     let mut front = |typed: &str| {
         face.types(typed);
-        face.screen().front.unwrap().name
+        face.screen().active.unwrap().name
     };
     let typed = ["/win 2", "/win 1", "/buffer +1", "/buffer -1", "/win galley", "/win 3", "/win 0"];
     let names = ["galley", "deck", "galley", "deck", "galley", "galley", "galley"];
@@ -240,7 +240,7 @@ fn a_clean_screen_has_what_people_said() {
     face.types("/joni");
     face.types("/help");
     face.types("/clear");
-    assert_eq!(face.lines(), [("soup".into(), State::Safe)]);
+    assert_eq!(face.lines(), [("soup".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
@@ -275,13 +275,15 @@ fn whoever_logs_in_as_somebody_else_sees_nothing_of_who_he_was() {
 #[test]
 fn what_is_typed_during_a_login_is_said_by_no_other_account() {
     let unsaid = "what you typed while you logged in was not sent: hello";
-    for (me, said, line) in [(ME, 1, ("hello", State::Sending)), (COOK, 0, (unsaid, State::Safe))] {
+    for (me, said, line) in
+        [(ME, 1, ("hello", DeliveryState::Sending)), (COOK, 0, (unsaid, DeliveryState::Replicated))]
+    {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
         face.me = me;
         for typed in ["/login cook correct horse", "hello"] {
             // No answer is taken in between.
-            face.view.handle(face.now(), Input::Act(Act::Draft(typed.into())));
-            face.view.handle(face.now(), Input::Act(Act::Enter));
+            face.view.handle(face.now(), Input::Action(Action::SetDraft(typed.into())));
+            face.view.handle(face.now(), Input::Action(Action::Submit));
         }
         face.work();
         assert_eq!((face.said.len(), face.lines()), (said, vec![(line.0.into(), line.1)]));
@@ -291,24 +293,27 @@ fn what_is_typed_during_a_login_is_said_by_no_other_account() {
 #[test]
 fn what_is_typed_during_a_login_is_not_said_elsewhere_by_whoever_leaves_the_room() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     let typed = ["/login cook correct horse", "hello"];
-    let acts = typed.into_iter().flat_map(|typed| [Act::Draft(typed.into()), Act::Enter]);
-    for act in acts.chain([Act::Leave(room("deck"))]) {
-        face.view.handle(face.now(), Input::Act(act));
+    let acts = typed.into_iter().flat_map(|typed| [Action::SetDraft(typed.into()), Action::Submit]);
+    for act in acts.chain([Action::Leave(room("deck"))]) {
+        face.view.handle(face.now(), Input::Action(act));
     }
     face.work();
     let unsaid = "what you typed while you logged in was not sent: hello";
-    assert_eq!((face.said.len(), face.lines()), (0, vec![(unsaid.into(), State::Safe)]));
+    assert_eq!(
+        (face.said.len(), face.lines()),
+        (0, vec![(unsaid.into(), DeliveryState::Replicated)])
+    );
 }
 
 #[test]
 fn what_is_settled_on_a_page_of_its_own_is_told_there_and_in_no_conversation() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
-    face.act(Act::Draft("half a sentence".into()));
+    face.act(Action::SetDraft("half a sentence".into()));
     let before = face.lines();
-    face.act(Act::Settle(Affair::Register("ann".into(), Secret::new("correct horse"))));
-    assert_eq!(face.view.affairs().outcome, Outcome::Done);
+    face.act(Action::Account(AccountAction::Register("ann".into(), Secret::new("correct horse"))));
+    assert_eq!(face.view.account().status, RequestStatus::Done);
     assert_eq!((face.lines(), face.view.draft()), (before, "half a sentence"));
 }
 
@@ -316,10 +321,10 @@ fn what_is_settled_on_a_page_of_its_own_is_told_there_and_in_no_conversation() {
 fn what_failed_on_one_page_is_not_told_on_the_next() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.types("soup?");
-    face.act(Act::Settle(Affair::LogIn("ann".into(), Secret::new("correct horse"))));
-    assert!(matches!(face.view.affairs().outcome, Outcome::Failed(_)), "a line is on its way");
-    face.act(Act::Settle(Affair::People));
-    assert_eq!(face.view.affairs().outcome, Outcome::Nothing);
+    face.act(Action::Account(AccountAction::LogIn("ann".into(), Secret::new("correct horse"))));
+    assert!(matches!(face.view.account().status, RequestStatus::Failed(_)), "a line is on its way");
+    face.act(Action::Account(AccountAction::LoadUsers));
+    assert_eq!(face.view.account().status, RequestStatus::Idle);
 }
 
 #[test]
@@ -338,7 +343,7 @@ fn a_list_of_people_comes_in_pieces_and_takes_the_place_of_the_one_before() {
         let (people, rooms) = (piece.iter().map(resident).collect(), vec![]);
         face.item(Item::Fact(PeopleOfClusterAre { people, rooms }.fact()));
     }
-    let known: Vec<_> = face.view.affairs().people.iter().map(|one| one.account).collect();
+    let known: Vec<_> = face.view.account().users.iter().map(|one| one.account).collect();
     assert_eq!(known, [ME, MATE]);
 }
 
@@ -346,9 +351,9 @@ fn a_list_of_people_comes_in_pieces_and_takes_the_place_of_the_one_before() {
 fn whoever_comes_under_a_name_that_is_taken_is_told_so_once_there_is_a_conversation() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.view.front = None;
-    face.view.tell_front(Kind::Answer, "you are ann~1 now".into());
-    face.act(Act::Go(room("lobby")));
-    assert_eq!(face.lines(), [("you are ann~1 now".into(), State::Safe)]);
+    face.view.tell_front(EntryKind::Info, "you are ann~1 now".into());
+    face.act(Action::Open(room("lobby")));
+    assert_eq!(face.lines(), [("you are ann~1 now".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
@@ -357,7 +362,7 @@ fn whoever_asks_for_a_name_is_told_the_one_he_has() {
     face.types("/nick ann");
     face.types("/nick cook");
     let told = ["you are ann now", "cook is somebody else's name: you are cook~2 now"];
-    assert_eq!(face.lines(), told.map(|text| (text.into(), State::Safe)));
+    assert_eq!(face.lines(), told.map(|text| (text.into(), DeliveryState::Replicated)));
 }
 
 #[test]

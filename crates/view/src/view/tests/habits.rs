@@ -13,12 +13,12 @@ fn said(face: &Face) -> Vec<(Target, String)> {
 #[test]
 fn what_is_for_another_room_is_said_there_or_nowhere() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     face.types("/msg #tea psst");
     assert_eq!((face.said.len(), face.view.draft()), (0, "/msg #tea psst"));
     face.types("/msg #galley is there soup?");
     assert_eq!(said(&face), [(Target::Room("galley".into()), "is there soup?".to_owned())]);
-    assert_eq!(face.screen().front.unwrap().conv, room("galley"));
+    assert_eq!(face.screen().active.unwrap().id, room("galley"));
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn a_notice_for_somebody_who_is_here_reaches_nobody_else() {
 #[test]
 fn a_notice_for_another_room_is_said_there() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     face.types("/notice #1 is done");
     face.types("/notice #galley soup");
     let told = |room: &str, text: &str| (Target::Room(room.into()), text.to_owned());
@@ -45,7 +45,7 @@ fn a_notice_for_another_room_is_said_there() {
 fn q_alone_closes_a_conversation_with_somebody_and_leaves_no_room() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/q cook");
-    assert_eq!(face.screen().front.unwrap().conv, Conv::Person(COOK));
+    assert_eq!(face.screen().active.unwrap().id, ConversationId::Person(COOK));
     for _ in 0..2 {
         face.types("/q");
         assert_eq!(face.list(), [("deck".into(), 0, 0)]);

@@ -7,8 +7,8 @@ use super::*;
 #[test]
 fn whoever_is_in_no_room_lands_in_the_lobby() {
     let face = Face::new(Age::Now, vec![], vec![]);
-    let front = face.screen().front.unwrap();
-    assert_eq!((front.conv, front.topic.as_str()), (room("lobby"), "soup"));
+    let front = face.screen().active.unwrap();
+    assert_eq!((front.id, front.topic.as_str()), (room("lobby"), "soup"));
 }
 
 #[test]
@@ -16,7 +16,7 @@ fn a_new_device_knows_what_is_new_before_it_opens_any_room() {
     let face = Face::new(Age::Now, vec![told("deck", 3, 0), told("galley", 7, 2)], vec![]);
     assert_eq!(face.list(), [("deck".into(), 3, 0), ("galley".into(), 0, 0)]);
     assert_eq!(
-        face.screen().front.map(|front| front.conv),
+        face.screen().active.map(|front| front.id),
         Some(room("galley")),
         "somebody calls there"
     );
@@ -29,16 +29,17 @@ fn a_room_by_invitation_is_marked_and_its_box_keeps_what_may_not_be_said_there()
     let (name, door, rank) = ("den".to_owned(), Door::Invited, Rank::Member);
     den.with = With::Room { name, door, rank, silence: silence.clone() };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), den], vec![]);
-    let marks: Vec<bool> = face.screen().list.iter().map(|entry| entry.is_closed).collect();
+    let marks: Vec<bool> =
+        face.screen().conversations.iter().map(|entry| entry.is_private).collect();
     assert_eq!(marks, [false, true]);
-    face.act(Act::Go(room("den")));
+    face.act(Action::Open(room("den")));
     face.types("soup?");
     assert_eq!(face.said, []);
-    let front = face.screen().front.unwrap();
-    assert_eq!((front.is_closed, front.draft.as_str()), (true, "soup?"));
-    assert_eq!(front.silence, Some(silence));
-    face.act(Act::Go(room("deck")));
-    assert_eq!(face.screen().front.unwrap().silence, None);
+    let front = face.screen().active.unwrap();
+    assert_eq!((front.is_private, front.draft.as_str()), (true, "soup?"));
+    assert_eq!(front.read_only_reason, Some(silence));
+    face.act(Action::Open(room("deck")));
+    assert_eq!(face.screen().active.unwrap().read_only_reason, None);
 }
 
 #[test]
@@ -48,7 +49,7 @@ fn only_what_i_may_do_in_a_room_is_offered() {
     mine.with = With::Room { name, door, rank: Rank::Founder, silence };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), mine], vec![]);
     let mut offered = |conv| {
-        face.act(Act::Go(conv));
+        face.act(Action::Open(conv));
         face.view.complete("/ki")
     };
     assert_eq!(offered(room("mine")), ["/kick"]);
@@ -58,18 +59,18 @@ fn only_what_i_may_do_in_a_room_is_offered() {
 #[test]
 fn somebody_calls_once_and_only_where_nobody_looks() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    face.hears(Conv::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
-    face.hears(Conv::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
+    face.hears(ConversationId::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
+    face.hears(ConversationId::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
     assert_eq!(face.calls, ["cook: dinner"]);
-    face.act(Act::Go(Conv::Person(COOK)));
-    face.hears(Conv::Person(COOK), COOK, "now", Mid::at(MS, 2));
+    face.act(Action::Open(ConversationId::Person(COOK)));
+    face.hears(ConversationId::Person(COOK), COOK, "now", Mid::at(MS, 2));
     assert_eq!(face.calls.len(), 1);
 }
 
 #[test]
 fn what_is_only_counted_anew_calls_nobody() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     let conversations = vec![told("galley", 2, 1)];
     let later = vec![RoomId::public("galley")];
     face.item(Item::Fact(Mine { conversations, later, ..Mine::default() }.fact()));
@@ -96,7 +97,7 @@ fn what_is_gone_leaves_the_list_and_where_somebody_is_nothing_is_new() {
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
     let mine = vec![told("deck", 3, 0), told("galley", 1, 0), told("hold", 0, 0), cook];
     let mut face = Face::new(Age::Now, mine, vec![]);
-    face.view.handle(face.now(), Input::Sees(Sees::Nobody));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     let gone = vec![RoomId::public("deck"), RoomId::public("hold"), RoomId::direct(ME, COOK)];
     face.item(Item::Fact(Mine { gone, ..Mine::default() }.fact()));
     assert_eq!(face.list(), [("deck".into(), 0, 0), ("galley".into(), 1, 0)]);
@@ -120,7 +121,7 @@ fn whoever_was_taken_off_the_list_is_back_once_he_writes_and_not_at_the_next_ser
     let room = RoomId::direct(ME, COOK);
     let cook = |unread| Told { room, with: with.clone(), ..told("cook", unread, 0) };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), cook(0)], vec![]);
-    face.act(Act::Leave(Conv::Person(COOK)));
+    face.act(Action::Leave(ConversationId::Person(COOK)));
     face.fails_over();
     assert_eq!(face.list(), [("deck".into(), 0, 0)]);
     let again = |unread| {
@@ -174,17 +175,17 @@ fn whoever_makes_a_room_by_going_there_is_told_so_in_one_line() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/join dekc");
     let text = "there was no room dekc: you made it. /delete dekc takes it back.";
-    assert_eq!(face.lines(), [(text.into(), State::Safe)]);
+    assert_eq!(face.lines(), [(text.into(), DeliveryState::Replicated)]);
 }
 
 #[test]
 fn an_old_name_of_a_room_leads_to_the_conversation_that_is_there() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("galley")));
+    face.act(Action::Open(room("galley")));
     face.renamed = Some(("bridge", "deck"));
     face.types("/join bridge");
-    let front = face.screen().front.unwrap();
-    assert_eq!((front.conv, front.name.as_str(), face.list().len()), (room("deck"), "deck", 2));
+    let front = face.screen().active.unwrap();
+    assert_eq!((front.id, front.name.as_str(), face.list().len()), (room("deck"), "deck", 2));
 }
 
 #[test]
@@ -193,7 +194,7 @@ fn a_room_that_gets_another_name_is_the_same_conversation() {
     let mut renamed = told("deck", 0, 0);
     renamed.with = open_room("bridge");
     face.is_told(renamed);
-    assert_eq!(face.lines(), [("deck is called bridge now".into(), State::Safe)]);
+    assert_eq!(face.lines(), [("deck is called bridge now".into(), DeliveryState::Replicated)]);
     face.types("hello");
     assert_eq!(face.said[0].to, Target::Room("bridge".into()));
 }

@@ -4,13 +4,13 @@ use chatty_core::chat::features::mine::ReadUpto;
 use chatty_core::chat::features::settings::Settings;
 
 use super::*;
-use crate::screen::Older;
+use crate::model::HistoryState;
 
 /// Whether something is new above what is seen, and the lines with which that begins.
 fn new(face: &Face) -> (bool, Vec<String>) {
-    let front = face.screen().front.unwrap();
-    let first = front.lines.iter().filter(|line| line.first_unread);
-    (front.has_new_above, first.map(words).collect())
+    let front = face.screen().active.unwrap();
+    let first = front.entries.iter().filter(|line| line.is_first_unread);
+    (front.has_unread_above, first.map(words).collect())
 }
 
 #[test]
@@ -22,9 +22,9 @@ fn what_is_new_above_the_lines_that_are_here_is_told_and_fetched() {
     face.is_told(cook);
     let page = |lines: &[u64]| lines.iter().copied().map(from_cook).collect();
     face.pages = vec![page(&[1, 2]), page(&[3]), page(&[4, 5])];
-    face.act(Act::Go(Conv::Person(COOK)));
+    face.act(Action::Open(ConversationId::Person(COOK)));
     assert_eq!(new(&face), (true, vec![]));
-    face.act(Act::FirstNew);
+    face.act(Action::LoadFirstUnread);
     assert_eq!(new(&face), (false, vec!["2".to_owned()]));
 }
 
@@ -49,9 +49,9 @@ fn new_in(pages: Vec<Vec<Sent>>) -> (bool, Vec<String>) {
     let with = With::Person { account: COOK, nick: "cook".into() };
     face.item(long("cook", RoomId::direct(ME, COOK), with));
     face.pages = pages;
-    face.act(Act::Go(Conv::Person(COOK)));
+    face.act(Action::Open(ConversationId::Person(COOK)));
     assert_eq!(new(&face), (true, vec![]));
-    face.act(Act::FirstNew);
+    face.act(Action::LoadFirstUnread);
     new(&face)
 }
 
@@ -75,7 +75,7 @@ fn after_a_long_talk_what_is_new_begins_with_somebody_who_is_not_ignored() {
     face.item(long("deck", RoomId::public("deck"), open_room("deck")));
     let said = |seq, text| said_in("deck", 9, seq, text);
     face.last = vec![said(1, "read"), by(MATE, said(2, "psst")), said(3, "soup"), said(4, "tea")];
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     assert_eq!(new(&face), (false, vec!["soup".to_owned()]));
 }
 
@@ -83,11 +83,11 @@ fn after_a_long_talk_what_is_new_begins_with_somebody_who_is_not_ignored() {
 fn whoever_looks_again_sees_where_that_begins_which_came_meanwhile() {
     let mut face = Face::new(Age::FirstRelease, vec![], vec![]);
     face.hears(room("lobby"), COOK, "soup", Mid::at(MS, 1));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
-    face.view.handle(face.now(), Input::Sees(Sees::Nobody));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("lobby"), COOK, "and bread", Mid::at(MS, 2));
     assert_eq!(new(&face), (false, vec![]));
-    face.view.handle(face.now(), Input::Sees(Sees::Somebody));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Visible));
     assert_eq!(new(&face), (false, vec!["and bread".to_owned()]));
 }
 
@@ -99,14 +99,14 @@ fn marked(face: &Face) -> Vec<u64> {
 #[test]
 fn a_line_is_read_when_it_was_on_a_screen_that_somebody_saw() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    face.view.handle(face.now(), Input::Sees(Sees::Nobody));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
-    let id = face.screen().front.unwrap().lines[0].id;
-    face.act(Act::Shown(id));
+    let id = face.screen().active.unwrap().entries[0].id;
+    face.act(Action::MarkRead(id));
     face.pass(1000);
     assert_eq!(face.marked, []);
-    face.view.handle(face.now(), Input::Sees(Sees::Somebody));
-    face.act(Act::Shown(id));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Visible));
+    face.act(Action::MarkRead(id));
     face.pass(1000);
     assert_eq!(
         face.marked.iter().map(|(room, _)| *room).collect::<Vec<_>>(),
@@ -117,11 +117,11 @@ fn a_line_is_read_when_it_was_on_a_screen_that_somebody_saw() {
 #[test]
 fn what_stands_above_a_word_of_this_program_is_seen_with_it() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    face.view.handle(face.now(), Input::Sees(Sees::Nobody));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.types("/joni");
-    face.view.handle(face.now(), Input::Sees(Sees::Somebody));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[1].id));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Visible));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[1].id));
     face.pass(1000);
     assert_eq!(marked(&face), [1]);
 }
@@ -130,7 +130,7 @@ fn what_stands_above_a_word_of_this_program_is_seen_with_it() {
 fn what_comes_above_the_lowest_line_is_seen_though_no_face_tells_that_again() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("ok");
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.pass(1000);
     assert_eq!(marked(&face), [1]);
@@ -161,17 +161,17 @@ fn late() -> Item {
 fn a_line_that_comes_late_is_read_when_somebody_sees_it_and_no_sooner() {
     let mut face = Face::new(Age::Now, vec![told("deck", 1, 0), told("galley", 0, 0)], vec![]);
     let sees_all = |face: &mut Face| {
-        face.act(Act::Shown(face.screen().front.unwrap().lines.last().unwrap().id));
+        face.act(Action::MarkRead(face.screen().active.unwrap().entries.last().unwrap().id));
         face.pass(1000);
     };
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     sees_all(&mut face);
-    face.act(Act::Go(room("galley")));
+    face.act(Action::Open(room("galley")));
     face.item(late());
     face.hears(room("galley"), COOK, "bread", Mid::at(MS, 2));
     sees_all(&mut face);
     assert_eq!(marked(&face), [1, 2]);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     sees_all(&mut face);
     assert_eq!(marked(&face), [1, 2, 7, 1]);
 }
@@ -180,7 +180,7 @@ fn a_line_that_comes_late_is_read_when_somebody_sees_it_and_no_sooner() {
 fn a_line_that_comes_late_where_somebody_looks_is_seen_at_once() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
     face.item(late());
     face.pass(1000);
@@ -193,9 +193,9 @@ fn older_direct_messages_of_another_server_are_read_by_whoever_scrolls_up_to_the
     let older = Sent { origin: Origin::new(8), ..from_cook(1) };
     face.pages = vec![vec![older], vec![from_cook(2)]];
     face.types("/msg cook");
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
-    face.act(Act::Older);
+    face.act(Action::LoadOlder);
     face.pass(1000);
     assert_eq!(marked(&face), [2, 1, 2]);
 }
@@ -204,7 +204,7 @@ fn older_direct_messages_of_another_server_are_read_by_whoever_scrolls_up_to_the
 fn what_was_read_just_before_a_long_outage_is_marked_again_after_it() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
     face.view.handle(face.now(), Input::Net(Net::Disconnected(face.conn, "gone".into())));
     face.pass(600_000);
@@ -224,7 +224,7 @@ fn whoever_is_ignored_neither_calls_nor_stays_unread() {
     assert_eq!(face.list(), [("deck".into(), 0, 0), ("cook".into(), 0, 0)]);
     face.hears(room("deck"), MATE, "soup", Mid::at(MS, 1));
     face.hears(room("deck"), COOK, "psst", Mid::at(MS, 2));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
     face.pass(1000);
     assert_eq!(marked(&face), [2]);
 }
@@ -259,7 +259,7 @@ fn what_is_said_while_a_conversation_opens_stands_below_what_was_said_before() {
     face.types("/msg cook");
     face.item(Item::Event(Shown { line: from_cook(2), late: false }));
     face.page_comes(vec![from_cook(1)]);
-    assert_eq!(face.lines(), ["1", "2"].map(|text| (text.into(), State::Safe)));
+    assert_eq!(face.lines(), ["1", "2"].map(|text| (text.into(), DeliveryState::Replicated)));
 }
 
 #[test]
@@ -267,12 +267,12 @@ fn older_lines_that_come_when_one_is_elsewhere_leave_no_gap() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), cook], vec![]);
-    let with_cook = Conv::Person(COOK);
+    let with_cook = ConversationId::Person(COOK);
     face.pages = vec![vec![], (2..=300).map(from_cook).collect()];
-    face.act(Act::Go(with_cook));
+    face.act(Action::Open(with_cook));
     face.pages.clear();
-    face.act(Act::Older);
-    face.act(Act::Go(room("deck")));
+    face.act(Action::LoadOlder);
+    face.act(Action::Open(room("deck")));
     let oldest = |face: &Face| face.view.conversations[&with_cook].lines.oldest();
     let before = oldest(&face);
     face.page_comes(vec![from_cook(1)]);
@@ -283,26 +283,26 @@ fn older_lines_that_come_when_one_is_elsewhere_leave_no_gap() {
 fn whoever_reads_far_above_goes_on_there_however_much_is_said_below() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
-    let soup = face.screen().front.unwrap().lines[0].id;
-    face.act(Act::Shown(soup));
+    let soup = face.screen().active.unwrap().entries[0].id;
+    face.act(Action::MarkRead(soup));
     for nth in 1..=5000 {
         face.hears(room("deck"), COOK, "more", Mid::at(MS, nth));
     }
-    let seen = face.view.show(&Look { lines: 1, upto: Some(soup) }).front.unwrap();
-    assert_eq!((seen.lines[0].id, seen.newer), (soup, 4999));
+    let seen = face.view.snapshot(&Viewport::new(1, Some(soup))).active.unwrap();
+    assert_eq!((seen.entries[0].id, seen.newer), (soup, 4999));
 }
 
 #[test]
 fn whoever_comes_back_after_much_was_said_sees_the_end_of_it() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
-    face.act(Act::Shown(face.screen().front.unwrap().lines[0].id));
-    face.view.handle(face.now(), Input::Sees(Sees::Nobody));
+    face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
+    face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     for nth in 1..=5000 {
         face.hears(room("deck"), COOK, "more", Mid::at(MS, nth));
     }
     face.hears(room("deck"), COOK, "bread", Mid::at(MS, 5001));
-    assert_eq!(face.lines().pop(), Some(("bread".into(), State::Safe)));
+    assert_eq!(face.lines().pop(), Some(("bread".into(), DeliveryState::Replicated)));
 }
 
 #[test]
@@ -320,17 +320,17 @@ fn a_line_of_mine_that_a_server_took_long_ago_leaves_no_gap_below_it() {
         replicas: 1,
         to: None,
     }));
-    assert_eq!(face.lines(), [("10".into(), State::Safe)]);
+    assert_eq!(face.lines(), [("10".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
 fn above_a_few_long_lines_there_may_be_others() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    for (length, above) in [(16, Older::Nothing), (16_000, Older::Perhaps)] {
+    for (length, above) in [(16, HistoryState::Complete), (16_000, HistoryState::Unloaded)] {
         let line = |seq| said_in(&format!("room{length}"), 9, seq, &"x".repeat(length));
         face.last = (1..=18).map(line).collect();
         face.types(&format!("/join room{length}"));
-        assert_eq!(face.screen().front.unwrap().older, above);
+        assert_eq!(face.screen().active.unwrap().history, above);
     }
 }
 
@@ -340,13 +340,13 @@ fn older_lines_that_do_not_come_are_asked_for_again_unless_one_may_not_read_them
     face.pages = vec![vec![], vec![from_cook(2)]];
     face.types("/msg cook");
     face.pages.clear();
-    face.act(Act::Older);
+    face.act(Action::LoadOlder);
     face.pass(10_000);
     assert_eq!(face.lines().len(), 1, "that a server is slow is told elsewhere");
-    face.act(Act::Older);
+    face.act(Action::LoadOlder);
     let request = face.reads.pop().unwrap();
     face.item(refused(request, Code::Forbidden));
-    face.act(Act::Older);
+    face.act(Action::LoadOlder);
     assert_eq!((face.lines().len(), face.reads.len()), (2, 1));
 }
 

@@ -18,20 +18,20 @@ fn my_line_reaches_the_person_i_wrote_to_whoever_has_his_name_by_then() {
 #[test]
 fn whoever_is_put_out_while_he_types_keeps_the_text_and_says_it_nowhere() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("deck")));
-    face.act(Act::Draft("half a sentence".into()));
+    face.act(Action::Open(room("deck")));
+    face.act(Action::SetDraft("half a sentence".into()));
     let why = ClosedWhy::Kicked { by: "mate".into(), reason: String::new() };
     face.item(Item::RoomClosed(RoomClosed {
         room: RoomId::public("deck"),
         name: "deck".into(),
         why,
     }));
-    face.act(Act::Enter);
+    face.act(Action::Submit);
     assert_eq!(face.said, []);
-    let front = face.screen().front.unwrap();
-    assert_eq!((front.conv, front.draft.as_str()), (room("deck"), "half a sentence"));
-    face.act(Act::Go(room("galley")));
-    assert_eq!(face.screen().front.unwrap().draft, "");
+    let front = face.screen().active.unwrap();
+    assert_eq!((front.id, front.draft.as_str()), (room("deck"), "half a sentence"));
+    face.act(Action::Open(room("galley")));
+    assert_eq!(face.screen().active.unwrap().draft, "");
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn two_devices_that_say_the_same_are_two_lines_and_each_is_there_once() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("ok");
     let mine = face.said[0].mid;
-    assert_eq!(face.lines(), [("ok".into(), State::Sending)]);
+    assert_eq!(face.lines(), [("ok".into(), DeliveryState::Sending)]);
     face.hears(room("deck"), ME, "ok", Mid::at(MS, 77));
     face.hears(room("deck"), ME, "ok", mine);
     face.hears(room("deck"), ME, "ok", mine);
@@ -50,7 +50,7 @@ fn two_devices_that_say_the_same_are_two_lines_and_each_is_there_once() {
 fn a_line_of_mine_keeps_its_place_on_the_screen_while_it_becomes_safe() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("anchor is out");
-    let id = face.screen().front.unwrap().lines[0].id;
+    let id = face.screen().active.unwrap().entries[0].id;
     let (request, mid) = (face.said[0].request, face.said[0].mid);
     let key = Key { hlc: Hlc::at_ms(MS + 5), origin: Origin::new(9), seq: 3 };
     let sent = |level| {
@@ -66,16 +66,16 @@ fn a_line_of_mine_keeps_its_place_on_the_screen_while_it_becomes_safe() {
         })
     };
     face.item(sent(Level::Stored));
-    assert_eq!(face.lines(), [("anchor is out".into(), State::Stored)]);
+    assert_eq!(face.lines(), [("anchor is out".into(), DeliveryState::Stored)]);
     face.item(Item::Replicated(chatty_core::session::Replicated { mids: vec![(mid, 2)] }));
-    let lines = face.screen().front.unwrap().lines;
-    assert_eq!((lines.len(), lines[0].id, &lines[0].state), (1, id, &State::Safe));
+    let lines = face.screen().active.unwrap().entries;
+    assert_eq!((lines.len(), lines[0].id, &lines[0].delivery), (1, id, &DeliveryState::Replicated));
 }
 
 #[test]
 fn a_line_of_mine_has_the_time_of_the_servers_before_they_have_it_and_after() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
-    let time = |face: &Face| face.screen().front.unwrap().lines[0].time_ms;
+    let time = |face: &Face| face.screen().active.unwrap().entries[0].time_ms;
     face.pass(1000);
     face.types("ok");
     assert_eq!(time(&face), MS + 1000);
@@ -87,13 +87,13 @@ fn a_line_of_mine_has_the_time_of_the_servers_before_they_have_it_and_after() {
 #[test]
 fn what_is_half_said_and_where_outlives_the_program() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
-    face.act(Act::Go(room("galley")));
-    face.act(Act::Draft("is there".into()));
+    face.act(Action::Open(room("galley")));
+    face.act(Action::SetDraft("is there".into()));
     face.pass(2000);
     let again =
         Face::new(Age::Now, vec![told("deck", 9, 9), told("galley", 0, 0)], face.kept.clone());
-    let front = again.screen().front.unwrap();
-    assert_eq!((front.conv, front.draft.as_str()), (room("galley"), "is there"));
+    let front = again.screen().active.unwrap();
+    assert_eq!((front.id, front.draft.as_str()), (room("galley"), "is there"));
 }
 
 #[test]
@@ -103,9 +103,9 @@ fn a_line_that_a_crash_left_waits_in_the_private_group_that_it_is_for() {
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let view = View::new(Config { client, seed: 1, landing: "lobby".into(), kept: vec![] });
-    let list = view.show(&Look { lines: 0, upto: None }).list.into_iter();
-    let list: Vec<_> = list.map(|entry| (entry.conv, entry.name)).collect();
-    assert_eq!(list, [(Conv::Room(group), "ann-bob".to_owned())]);
+    let list = view.snapshot(&Viewport::new(0, None)).conversations.into_iter();
+    let list: Vec<_> = list.map(|entry| (entry.id, entry.name)).collect();
+    assert_eq!(list, [(ConversationId::Room(group), "ann-bob".to_owned())]);
 }
 
 #[test]
@@ -133,8 +133,8 @@ fn what_is_said_on_the_way_into_a_new_room_is_not_for_the_deleted_one_of_its_nam
     face.item(Item::RoomClosed(RoomClosed { room, name, why }));
     for text in ["/join deck", "soup?"] {
         // No answer is taken in between.
-        for act in [Act::Draft(text.into()), Act::Enter] {
-            face.view.handle(face.now(), Input::Act(act));
+        for act in [Action::SetDraft(text.into()), Action::Submit] {
+            face.view.handle(face.now(), Input::Action(act));
         }
     }
     face.work();
@@ -145,16 +145,16 @@ fn what_is_said_on_the_way_into_a_new_room_is_not_for_the_deleted_one_of_its_nam
 fn what_waits_for_a_server_after_a_restart_has_the_names_of_its_writer_and_of_whom_it_is_for() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
-    face.act(Act::Go(room("deck")));
+    face.act(Action::Open(room("deck")));
     face.pass(2000);
     let (to, text) = (Target::Account(COOK), "soup?".into());
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
     let client = ClientConfig { journal: Some([left].into_iter().collect()), ..Default::default() };
     let config = Config { client, seed: 1, landing: "lobby".into(), kept: face.kept };
     let mut view = View::new(config);
-    view.handle(Time::default(), Input::Act(Act::Go(Conv::Person(COOK))));
-    let front = view.show(&Look { lines: 1, upto: None }).front.unwrap();
-    let who = front.lines[0].who.as_ref().unwrap();
+    view.handle(Time::default(), Input::Action(Action::Open(ConversationId::Person(COOK))));
+    let front = view.snapshot(&Viewport::new(1, None)).active.unwrap();
+    let who = front.entries[0].author.as_ref().unwrap();
     assert_eq!((front.name.as_str(), who.nick.as_str(), who.is_me), ("cook", "bosun", true));
 }
 
@@ -163,13 +163,13 @@ fn a_refused_line_stays_and_can_be_said_again_or_dropped() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("soup?");
     face.item(refused(face.said[0].request, Code::Forbidden));
-    assert_eq!(face.lines(), [("soup?".into(), State::Refused("no".into()))]);
-    let id = face.screen().front.unwrap().lines[0].id;
-    face.act(Act::Again(id));
+    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Rejected("no".into()))]);
+    let id = face.screen().active.unwrap().entries[0].id;
+    face.act(Action::Retry(id));
     assert_eq!(face.said.len(), 2);
     face.item(refused(face.said[1].request, Code::Forbidden));
-    let id = face.screen().front.unwrap().lines[0].id;
-    face.act(Act::Drop(id));
+    let id = face.screen().active.unwrap().entries[0].id;
+    face.act(Action::Dismiss(id));
     assert_eq!(face.lines(), []);
 }
 
@@ -179,7 +179,7 @@ fn what_is_refused_after_its_conversation_was_closed_is_shown_to_its_writer_wher
     ["/msg cook soup?", "/q"].into_iter().for_each(|line| face.types(line));
     face.item(refused(face.said[0].request, Code::Forbidden));
     let told = "no. This was not said to cook: soup?";
-    assert_eq!(face.lines(), [(told.into(), State::Safe)]);
+    assert_eq!(face.lines(), [(told.into(), DeliveryState::Replicated)]);
 }
 
 #[test]
@@ -188,7 +188,10 @@ fn whoever_says_what_no_server_takes_is_told_why_it_waits() {
     face.types("soup?");
     face.item(refused(face.said[0].request, Code::Storage));
     let why = "s1: no; no other server takes messages now either, so yours wait";
-    assert_eq!(face.lines(), [(why.into(), State::Safe), ("soup?".into(), State::Sending)]);
+    assert_eq!(
+        face.lines(),
+        [(why.into(), DeliveryState::Replicated), ("soup?".into(), DeliveryState::Sending)]
+    );
 }
 
 #[test]
@@ -198,9 +201,9 @@ fn a_line_that_was_perhaps_said_is_there_once_when_its_server_returns() {
     face.fails_over();
     face.item(refused(face.said[1].request, Code::Forbidden));
     let why = "no (an earlier server may have taken it all the same)";
-    assert_eq!(face.lines(), [("soup?".into(), State::Doubtful(why.into()))]);
+    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Unconfirmed(why.into()))]);
     face.hears(room("deck"), ME, "soup?", face.said[0].mid);
-    assert_eq!(face.lines(), [("soup?".into(), State::Safe)]);
+    assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
@@ -209,11 +212,11 @@ fn what_is_too_long_to_be_said_stays_in_the_box_of_whom_it_is_for() {
     let long = "x".repeat(2 << 20);
     for (typed, conv, left) in [
         (format!("/me {long}"), room("deck"), format!("/me {long}")),
-        (format!("/msg cook {long}"), Conv::Person(COOK), long.clone()),
+        (format!("/msg cook {long}"), ConversationId::Person(COOK), long.clone()),
     ] {
         face.types(&typed);
-        let front = face.screen().front.unwrap();
-        assert!(front.conv == conv && front.draft == left, "{:?}", front.conv);
+        let front = face.screen().active.unwrap();
+        assert!(front.id == conv && front.draft == left, "{:?}", front.id);
     }
     assert_eq!(face.said, []);
 }
@@ -222,7 +225,7 @@ fn what_is_too_long_to_be_said_stays_in_the_box_of_whom_it_is_for() {
 fn a_password_that_is_being_typed_is_kept_nowhere() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     for (text, is_kept) in [("/login bosun correct", false), ("correct", true)] {
-        face.act(Act::Draft(text.into()));
+        face.act(Action::SetDraft(text.into()));
         face.pass(2000);
         let has = face.kept.windows(7).any(|bytes| bytes == b"correct");
         assert_eq!(has, is_kept, "{text}");
@@ -232,8 +235,8 @@ fn a_password_that_is_being_typed_is_kept_nowhere() {
 #[test]
 fn a_command_of_a_button_leaves_what_is_half_said() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
-    face.act(Act::Draft("half a sentence".into()));
-    face.act(Act::Run("/me waves".into()));
+    face.act(Action::SetDraft("half a sentence".into()));
+    face.act(Action::RunCommand("/me waves".into()));
     assert_eq!(face.said.len(), 1);
     assert_eq!(face.view.draft(), "half a sentence");
 }

@@ -22,7 +22,7 @@ fn sets(room: &str, at: u64, text: &str) -> Sent {
 /// The topic that is seen once that line has come.
 fn topic(face: &mut Face, line: Sent) -> String {
     face.item(Item::Event(Shown { line, late: false }));
-    face.screen().front.unwrap().topic
+    face.screen().active.unwrap().topic
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_topic_that_was_set_while_no_server_answered_is_seen_though_its_line_never_c
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.last = vec![sets("deck", 10, "bread")];
     face.fails_over();
-    assert_eq!(face.screen().front.unwrap().topic, "bread");
+    assert_eq!(face.screen().active.unwrap().topic, "bread");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, expect } from "vitest";
-import type { Conv } from "../../types";
+import type { ConversationId } from "../../types";
 import type { FakeSession } from "../fake";
 import { type Site, site as newSite } from "./browser";
 
@@ -33,7 +33,7 @@ export const texts = (page: Page) => page.locator(".line .text").allTextContents
 /** What the page asked of the session. */
 export const acts = (page: Page) => page.evaluate(() => window.ship.acts);
 /** The cook says something. */
-export const hear = (page: Page, text: string, conv?: Conv) =>
+export const hear = (page: Page, text: string, conv?: ConversationId) =>
   page.evaluate(([text, conv]) => window.ship.hear("cook", text, conv), [text, conv] as const);
 /** Waits until what happened is drawn. */
 export const drawn = (page: Page) =>

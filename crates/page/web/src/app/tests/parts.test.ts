@@ -1,7 +1,7 @@
 // What is decided without a browser.
 
 import { expect, test, vi } from "vitest";
-import type { Entry } from "../../types";
+import type { ConversationSummary } from "../../types";
 import { agreed, take } from "../complete";
 import { FakeSession } from "../fake";
 import { actOf, find } from "../find";
@@ -16,23 +16,23 @@ vi.stubGlobal("document", { hidden: true });
 test("far more lines come below than fit, and what somebody reads stays, and the way back is whole", () => {
   const ship = new FakeSession();
   const pane = new Pane(ship);
-  const anchor = pane.see(null).front?.lines[2]?.id ?? 0;
+  const anchor = pane.see(null).active?.entries[2]?.id ?? 0;
   for (let n = 0; n < 500; n++) ship.hear("cook", String(n));
   const seen = new Set<number>();
-  let front = pane.see(anchor).front;
-  expect(front?.lines.map((line) => line.id)).toContain(anchor);
+  let front = pane.see(anchor).active;
+  expect(front?.entries.map((line) => line.id)).toContain(anchor);
   do {
-    expect(front?.lines.length).toBeLessThanOrEqual(200);
-    for (const line of front?.lines ?? []) seen.add(line.id);
+    expect(front?.entries.length).toBeLessThanOrEqual(200);
+    for (const line of front?.entries ?? []) seen.add(line.id);
     pane.down();
-    front = pane.see(front?.lines[100]?.id ?? 0).front;
+    front = pane.see(front?.entries[100]?.id ?? 0).active;
   } while (!pane.isAtNewest);
-  for (const line of front?.lines ?? []) seen.add(line.id);
+  for (const line of front?.entries ?? []) seen.add(line.id);
   expect(seen.size).toBe(508);
 });
 
 test("what one person says stands together, until a day, a pause, or what is new parts it", () => {
-  const said = (minutesAgo: number) => line("said", "cook", "soup", minutesAgo);
+  const said = (minutesAgo: number) => line("message", "cook", "soup", minutesAgo);
   const lines = [said(2000), said(20), said(18), said(9), { ...said(8), first_unread: true }, said(7)];
   const rows = rowsOf(lines, NOW).map((row) =>
     "day" in row ? row.day : "isNew" in row ? "new" : row.isMore,
@@ -42,9 +42,17 @@ test("what one person says stands together, until a day, a pause, or what is new
 });
 
 test("typed letters find a conversation as in the terminal", () => {
-  const entry = (name: string, unread = 0, calls = 0, kind = "room"): Entry => ({
-    conv: kind === "room" ? { room: name } : { person: name },
-    ...{ name, unread, calls, is_muted: false, is_front: false, has_draft: false, is_closed: false },
+  const entry = (name: string, unread = 0, calls = 0, kind = "room"): ConversationSummary => ({
+    id: kind === "room" ? { room: name } : { person: name },
+    ...{
+      name,
+      unread,
+      mentions: calls,
+      is_muted: false,
+      is_active: false,
+      has_draft: false,
+      is_private: false,
+    },
   });
   const list = [
     entry("deck"),
@@ -61,7 +69,7 @@ test("typed letters find a conversation as in the terminal", () => {
   expect(found("de")).toEqual(["deck", "mess-deck", "Radek", "#de", "@de"]);
   expect(found("egrm")).toEqual(["engine-room", "#egrm", "@egrm"]);
   expect(found("@bo")).toEqual(["@bo"]);
-  expect(actOf(find("@bo", list)[0] ?? { room: "" })).toEqual({ find: "@bo" });
+  expect(actOf(find("@bo", list)[0] ?? { room: "" })).toEqual({ open_by_name: "@bo" });
 });
 
 test("a link names a person by the account, and a room may have any name", () => {

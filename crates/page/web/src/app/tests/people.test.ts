@@ -37,7 +37,7 @@ test("a password is no text, and what is wrong with it is told where it is typed
     await page.keyboard.press("Enter");
     await page.getByText(told).waitFor();
   }
-  expect((await acts(page)).filter((act) => typeof act === "object" && "draft" in act)).toEqual([]);
+  expect((await acts(page)).filter((act) => typeof act === "object" && "set_draft" in act)).toEqual([]);
 });
 
 test("a password that is begun in the box goes on where nobody sees it", async () => {
@@ -62,9 +62,9 @@ test("whoever opens a room hears before that its old lines are open then, too", 
   await page.getByText("Look after this room").click();
   await page.getByRole("switch", { name: "Only who is invited comes in" }).click();
   await page.getByText("Then everybody can read what was said here before, too.").waitFor();
-  expect(await acts(page)).not.toContainEqual({ run: "/room open" });
+  expect(await acts(page)).not.toContainEqual({ run_command: "/room open" });
   await page.getByRole("button", { name: "Open it all the same" }).click();
-  expect(await acts(page)).toContainEqual({ run: "/room open" });
+  expect(await acts(page)).toContainEqual({ run_command: "/room open" });
 });
 
 test("the owner frees the name of somebody who is gone", async () => {
@@ -73,7 +73,7 @@ test("the owner frees the name of somebody who is gone", async () => {
   await page.getByText("As the owner of the cluster").click();
   await page.getByRole("button", { name: "Free his name" }).click();
   await page.locator("dialog").waitFor({ state: "detached" });
-  expect(await acts(page)).toContainEqual({ settle: { free: "account-mate" } });
+  expect(await acts(page)).toContainEqual({ account: { release_name: "account-mate" } });
 });
 
 test("among all people, too, the owner frees the names of guests who are away, and no others", async () => {
@@ -85,7 +85,7 @@ test("among all people, too, the owner frees the names of guests who are away, a
   expect([await free("cook").count(), await free("radio").count()]).toEqual([0, 0]);
   await page.locator("dialog summary", { hasText: "skipper" }).click();
   await free("skipper").click();
-  expect(await acts(page)).toContainEqual({ settle: { free: "account-skipper" } });
+  expect(await acts(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
 test("whoever makes a link is told for how many people it is, whatever he typed", async () => {
@@ -95,7 +95,7 @@ test("whoever makes a link is told for how many people it is, whatever he typed"
   await page.getByLabel("For how many people?").fill("ten");
   await page.keyboard.press("Enter");
   await page.getByText("one person in all").waitFor();
-  expect(await acts(page)).toContainEqual({ settle: { invite: ["room-deck", 1] } });
+  expect(await acts(page)).toContainEqual({ account: { invite: ["room-deck", 1] } });
 });
 
 test("a private group is made of those who are clicked and those who are typed", async () => {
@@ -104,7 +104,7 @@ test("a private group is made of those who are clicked and those who are typed",
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
   await page.getByLabel("Others, by name").fill("ann, @bob");
   await page.keyboard.press("Enter");
-  expect(await acts(page)).toContainEqual({ run: "/group cook ann @bob" });
+  expect(await acts(page)).toContainEqual({ run_command: "/group cook ann @bob" });
 });
 
 test("one writes to whom one clicked, whoever has his name by then", async () => {
@@ -112,7 +112,7 @@ test("one writes to whom one clicked, whoever has his name by then", async () =>
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByRole("button", { name: "Write to mate" }).click();
   await drawn(page);
-  expect(await acts(page)).toContainEqual({ go: { person: "account-mate" } });
+  expect(await acts(page)).toContainEqual({ open: { person: "account-mate" } });
   expect(await heading(page)).toBe("mate");
 });
 

@@ -101,7 +101,7 @@ test("new lines far above are told of until they were seen, and a click leads to
   await page.evaluate(() => {
     const deck = window.ship.place({ room: "room-deck" });
     for (const line of [...(deck?.far ?? []), ...(deck?.lines ?? [])])
-      line.first_unread = line === deck?.far[120];
+      line.is_first_unread = line === deck?.far[120];
     window.ship.changed();
   });
   await above.click();
@@ -120,12 +120,13 @@ test("only what was on the screen counts as seen", async () => {
   const lines = await page.evaluate(() =>
     window.ship.place({ room: "room-engine-room" })?.lines.map((l) => l.id),
   );
-  const shown = async () => (await acts(page)).findLast((act) => typeof act === "object" && "shown" in act);
+  const shown = async () =>
+    (await acts(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
   // Twelve are new: one begins to read at the first of them.
-  expect(lines?.slice(0, 8)).toContain(((await shown()) as { shown: number }).shown);
+  expect(lines?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
   await page.keyboard.press("Escape");
   await drawn(page);
-  expect(await shown()).toEqual({ shown: lines?.at(-1) });
+  expect(await shown()).toEqual({ mark_read: lines?.at(-1) });
 });
 
 test("what comes while nobody looks is seen once somebody does", async () => {
@@ -136,7 +137,7 @@ test("what comes while nobody looks is seen once somebody does", async () => {
       document.dispatchEvent(new Event("visibilitychange"));
     }, state);
   const count = async () =>
-    (await acts(page)).filter((act) => typeof act === "object" && "shown" in act).length;
+    (await acts(page)).filter((act) => typeof act === "object" && "mark_read" in act).length;
   await turn("hidden");
   const before = await count();
   await hear(page, "soup!");
@@ -156,7 +157,7 @@ test("whatever people write is text", async () => {
     ship.hear("cook", "javascript:alert(1) \u202egnp.exe");
     const place = ship.place({ room: "room-deck" });
     if (place) [place.topic, place.name] = [evil, evil];
-    place?.people.push({ account: evil, nick: evil, rank: "op", state: "here" });
+    place?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
     const [line] = place?.lines ?? [];
     if (line) ship.put({ ...line, id: 9999, text: [{ link: "javascript:alert(1)" }] });
     ship.changed();

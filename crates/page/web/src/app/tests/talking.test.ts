@@ -55,19 +55,19 @@ test("a letter that is being composed is not cut off by what happens meanwhile",
   const browser = await page.context().newCDPSession(page);
   await browser.send("Input.imeSetComposition", { text: "にほ", selectionStart: 2, selectionEnd: 2 });
   await hear(page, "soup!");
-  await page.evaluate(() => window.ship.act({ draft: "from elsewhere" }));
+  await page.evaluate(() => window.ship.act({ set_draft: "from elsewhere" }));
   await hear(page, "soup!!");
   await drawn(page);
   await browser.send("Input.insertText", { text: "日本" });
   await drawn(page);
   expect(await box(page).inputValue()).toBe("日本");
-  expect((await acts(page)).at(-1)).toEqual({ draft: "日本" });
+  expect((await acts(page)).at(-1)).toEqual({ set_draft: "日本" });
 });
 
 test("a paste of 100 KB is not told with each key, and said whole", async () => {
   const page = await chatty.open();
   const drafts = async () =>
-    (await acts(page)).filter((act) => typeof act === "object" && "draft" in act).length;
+    (await acts(page)).filter((act) => typeof act === "object" && "set_draft" in act).length;
   const long = "soup ".repeat(20_000);
   await box(page).focus();
   await page.keyboard.insertText(long);
@@ -105,7 +105,7 @@ test("Enter says nothing that came into the box since it was drawn", async () =>
   const page = await chatty.open();
   await box(page).fill("for the cook");
   await page.evaluate(() => {
-    window.ship.act({ draft: "half said" });
+    window.ship.act({ set_draft: "half said" });
     const enter = new KeyboardEvent("keydown", { key: "Enter", bubbles: true });
     document.querySelector("textarea")?.dispatchEvent(enter);
   });

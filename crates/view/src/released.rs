@@ -1,25 +1,18 @@
-//! What a face shows, and what a person does with it: all that passes between the two.
+//! The types that `chatty_client::face` exposes, frozen as they were released in 0.1.
+//!
+//! They are exhaustive, so adding a field or variant would break programs that use them. Nothing else in chatty uses
+//! them: new features go into [`crate::model`], and `From` converts between the two.
+
+mod convert;
 
 use chatty_core::chat::features::people::Person;
 use chatty_core::chat::features::settings::Switch;
 use chatty_core::event::Rank;
-use chatty_core::id::{AccountId, RoomId, Slot};
+use chatty_core::id::{AccountId, DeviceId, RoomId, Slot};
+use chatty_core::types::secret::Secret;
 
-use crate::affairs::Affair;
+pub use crate::model::{ConversationId as Conv, EntryId as LineId};
 use crate::text::Span;
-
-/// A conversation: a room, or somebody. Names change hands; these do not.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Conv {
-    /// A room.
-    Room(RoomId),
-    /// The direct messages with that account.
-    Person(AccountId),
-}
-
-/// A line of a conversation. It stays the same when the line is sent, moved or edited.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct LineId(pub u64);
 
 /// What a person does.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,7 +23,7 @@ pub enum Act {
     Enter,
     /// Carries that out as if it were typed, and leaves what stands in the box.
     Run(String),
-    /// Settles something, or looks at it, on a page of its own: see [`View::affairs`](crate::View::affairs).
+    /// Settles something, or looks at it, on a page of its own.
     Settle(Affair),
     /// Puts a conversation in front.
     Go(Conv),
@@ -254,4 +247,57 @@ pub enum State {
     Refused(String),
     /// Perhaps it was said, perhaps not, and why.
     Doubtful(String),
+}
+
+/// Something to settle, or to look at.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Affair {
+    /// Keep the account under that name, with that password.
+    Register(String, Secret),
+    /// Be the account of that name.
+    LogIn(String, Secret),
+    /// Another password; first the present one.
+    ChangePassword(Secret, Secret),
+    /// That device needs the password from now on.
+    TakeBack(DeviceId),
+    /// Make a link for this many people, into that room or into the cluster alone.
+    Invite(Option<RoomId>, u32),
+    /// Shut somebody out of the cluster, and why.
+    Suspend(AccountId, String),
+    /// Let him come again.
+    Restore(AccountId),
+    /// Let others have the name of a guest who does not come back.
+    Free(AccountId),
+    /// Let somebody invite people to the cluster, or stop it; or give the cluster to him.
+    Office(AccountId, Rank),
+    /// Make somebody op of a room that has none.
+    Op(RoomId, AccountId),
+    /// Look at my account.
+    Account,
+    /// Look who is in the cluster.
+    People,
+    /// Look at its rooms.
+    Rooms,
+}
+
+/// Whether anybody can see a face.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sees {
+    /// It is in front of somebody.
+    Somebody,
+    /// It is hidden: no line counts as read, and calls are notified.
+    Nobody,
+}
+
+/// A line that calls somebody who does not see it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Call {
+    /// Where.
+    pub conv: Conv,
+    /// The room's or the person's name.
+    pub name: String,
+    /// Who calls.
+    pub who: String,
+    /// What he says.
+    pub text: String,
 }

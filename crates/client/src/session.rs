@@ -1,0 +1,316 @@
+//! An interactive session: [`chatty_view::View`] connected to the network and to the account's files.
+//!
+//! A front end reports what the user does ([`ViewSession::act`]), waits for updates ([`ViewSession::next`]) and draws
+//! [`ViewSession::snapshot`]. It needs no chat state of its own.
+
+use std::io;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use chatty_core::client::{Answer, ClientEvent, Input, Output};
+use chatty_core::time::Time;
+use chatty_view::{Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view};
+
+use crate::chat::account::Account;
+use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
+use crate::cluster::Cluster;
+use crate::driver::{Driver, Machine, Sockets, Step};
+use crate::own_files;
+use tokio::task::JoinHandle;
+
+/// The room for somebody who is in none.
+const LANDING: &str = "lobby";
+/// What to tell somebody who has another session open.
+const NO_OUTBOX: &str =
+    "another chatty of yours is open: if this one crashes, messages not sent yet are lost";
+/// How long a goodbye waits for its answer.
+const SETTLE: Duration = Duration::from_millis(200);
+
+/// An event that a front end reacts to.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum Update {
+    /// The snapshot has changed.
+    Changed,
+    /// The user was mentioned in a conversation that they are not looking at.
+    Notification(Notification),
+    /// The session has ended: the reason, or `None` if the user quit.
+    Ended(Option<String>),
+}
+
+impl Machine for View {
+    type Told = view::Output;
+
+    fn handle(&mut self, now: Time, input: Input) {
+        Self::handle(self, now, view::Input::Net(input));
+    }
+
+    fn handle_timeout(&mut self, now: Time) {
+        Self::handle_timeout(self, now);
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        Self::next_deadline(self)
+    }
+
+    fn poll(&mut self) -> Option<Step<view::Output>> {
+        Some(match self.poll_output()? {
+            view::Output::Net(output @ (Output::Emit(_) | Output::Tell(_))) => {
+                Step::Tell(view::Output::Net(output))
+            }
+            view::Output::Net(output) => Step::Do(output),
+            told => Step::Tell(told),
+        })
+    }
+}
+
+/// See the module.
+pub struct ViewSession {
+    driver: Driver<View>,
+    account: Account,
+    drafts: Option<Drafts>,
+    /// Whether there is a file of what was said and is not safe yet.
+    has_outbox: bool,
+    /// What [`View::renewals`] said when the account was kept under all its names.
+    renewals: u64,
+}
+
+/// The file of what is half said. It is written aside: nobody waits for a disk while he types.
+struct Drafts {
+    file: PathBuf,
+    writing: Option<JoinHandle<io::Result<()>>>,
+    /// What is to be written next.
+    next: Option<Vec<u8>>,
+}
+
+impl Drafts {
+    /// Writes what waits, unless something is being written.
+    fn go_on(&mut self) {
+        if self.writing.is_none()
+            && let Some(next) = self.next.take()
+        {
+            let file = self.file.clone();
+            let write = move || own_files::write(&file, &next);
+            self.writing = Some(tokio::task::spawn_blocking(write));
+        }
+    }
+
+    /// Waits for the end of what is being written. Cancelling loses nothing.
+    async fn written(&mut self) -> io::Result<()> {
+        let Some(writing) = &mut self.writing else { return std::future::pending().await };
+        let written = writing.await;
+        self.writing = None;
+        self.go_on();
+        written.unwrap_or_else(|error| Err(io::Error::other(error)))
+    }
+
+    /// The end: all of it is written. That it cannot be was told, or is a pity.
+    async fn finish(self) {
+        if let Some(writing) = self.writing {
+            let _ = writing.await;
+        }
+        if let Some(next) = self.next {
+            let _ = own_files::write(&self.file, &next);
+        }
+    }
+}
+
+impl ViewSession {
+    /// Starts connecting. Actions wait until a server is reached. Drafts from the last session are restored.
+    ///
+    /// # Errors
+    /// Any [`ConnectError`] except [`ConnectError::NoServer`].
+    pub async fn start(cluster: &Cluster, options: Options) -> Result<Self, ConnectError> {
+        let Prepared { trust, account, config, outbox } = prepare(cluster, &options).await?;
+        let file = account.drafts_path();
+        // A file that cannot be read is as none: what was half said is a pity, not an error.
+        let kept = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
+        let drafts = file.map(|file| Drafts { file, writing: None, next: None });
+        let landing = LANDING.to_owned();
+        let view = View::new(view::Config { client: config, seed: seed()?, landing, kept });
+        let mut view = view.on_device(crate::chat::accounts::this_device());
+        let has_outbox = outbox.is_some();
+        if !has_outbox {
+            view.answer(NO_OUTBOX.to_owned());
+        }
+        let mut driver =
+            Driver::of(view, Sockets::Own, trust).with_listeners(account.listeners_path());
+        if let Some(outbox) = outbox {
+            driver = driver.with_outbox(outbox);
+        }
+        Ok(Self { driver, account, drafts, has_outbox, renewals: 0 })
+    }
+
+    /// Handles something that the user did.
+    pub fn act(&mut self, action: Action) {
+        self.driver.with(|view, now| view.handle(now, view::Input::Action(action)));
+    }
+
+    /// Shows a text to the user alone, in the active conversation.
+    pub fn show_info(&mut self, text: String) {
+        self.driver.with(|view, _| view.answer(text));
+    }
+
+    /// Reports whether the user can see the front end.
+    pub fn set_visibility(&mut self, visibility: Visibility) {
+        self.driver.with(|view, now| view.handle(now, view::Input::Visibility(visibility)));
+    }
+
+    /// Everything that a front end draws.
+    pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
+        self.driver.machine().snapshot(viewport)
+    }
+
+    /// The composer's text.
+    pub fn draft(&self) -> &str {
+        self.driver.machine().draft()
+    }
+
+    /// Advances the clock, so that the times in the next snapshot are current.
+    pub fn tick(&mut self) {
+        self.driver.with(View::handle_timeout);
+    }
+
+    /// See [`View::below`].
+    pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
+        self.driver.machine().below(from, by)
+    }
+
+    /// Completions for the word before the cursor.
+    pub fn complete(&self, before: &str) -> Vec<String> {
+        self.driver.machine().complete(before)
+    }
+
+    /// The numbers of messages that are not acknowledged, and not replicated.
+    pub fn outstanding(&self) -> (usize, usize) {
+        self.driver.machine().client().outstanding()
+    }
+
+    /// Whether every message is acknowledged, including those that waited for a user lookup.
+    pub fn is_all_sent(&self) -> bool {
+        self.outstanding().0 == 0 && !self.driver.machine().has_more_to_say()
+    }
+
+    /// The number of unacknowledged messages, also after the session has ended, and how many of them the next session
+    /// will send.
+    pub fn unacknowledged(&self) -> (usize, usize) {
+        let view = self.driver.machine();
+        let count = self.outstanding().0 + view.cut_short();
+        (count + view.unsaid(), if self.has_outbox { count } else { 0 })
+    }
+
+    /// Waits for the next update. Cancelling loses nothing.
+    pub async fn next(&mut self) -> Update {
+        loop {
+            let written = async {
+                match &mut self.drafts {
+                    Some(drafts) => drafts.written().await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                told = self.driver.next() => {
+                    if let Some(news) = self.update(told) {
+                        return news;
+                    }
+                }
+                written = written => {
+                    if let Err(error) = written {
+                        self.give_up_drafts(&error);
+                    }
+                }
+            }
+        }
+    }
+
+    /// The next update, if one is ready.
+    pub fn next_ready(&mut self) -> Option<Update> {
+        loop {
+            let told = self.driver.next_ready()?;
+            if let Some(news) = self.update(told) {
+                return Some(news);
+            }
+        }
+    }
+
+    fn update(&mut self, told: view::Output) -> Option<Update> {
+        let news = match told {
+            view::Output::Changed => Update::Changed,
+            view::Output::Notify(call) => Update::Notification(call),
+            view::Output::Keep(kept) => {
+                self.keep(kept);
+                return None;
+            }
+            view::Output::Net(Output::Emit(event)) => return self.note(event),
+            view::Output::Net(_) => return None,
+        };
+        if self.account.is_save_due() {
+            self.save();
+        }
+        Some(news)
+    }
+
+    /// Keeps the account's file as the session goes on.
+    fn note(&mut self, event: ClientEvent) -> Option<Update> {
+        let renewals = self.driver.machine().renewals();
+        if std::mem::replace(&mut self.renewals, renewals) != renewals {
+            self.save();
+            self.account.renew_copies();
+        }
+        match event {
+            ClientEvent::Attached(_) => self.save(),
+            ClientEvent::Named { nick, taken: None } => self.account.renamed(&nick),
+            ClientEvent::Answered { answer: Answer::Named(named), .. } if named.taken.is_none() => {
+                self.account.renamed(&named.nick);
+            }
+            ClientEvent::Unkept(_) => self.has_outbox = false,
+            ClientEvent::Ended(why) => {
+                self.save();
+                return Some(Update::Ended(why.map(|why| why.to_string())));
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn keep(&mut self, kept: Vec<u8>) {
+        if let Some(drafts) = &mut self.drafts {
+            drafts.next = Some(kept);
+            drafts.go_on();
+        }
+    }
+
+    /// Without a place for what is half said the session goes on, and that is said once.
+    fn give_up_drafts(&mut self, error: &io::Error) {
+        let Some(Drafts { file, .. }) = self.drafts.take() else { return };
+        let text =
+            format!("what you type and do not send cannot be kept: {}: {error}", file.display());
+        self.driver.with(|view, _| view.trouble(text));
+    }
+
+    fn save(&mut self) {
+        match self.account.save(self.driver.machine().client()) {
+            Ok(None) => {}
+            Ok(Some(file)) => {
+                let file = file.display();
+                self.show_info(format!("the account that was kept here is in {file} now"));
+            }
+            Err(error) => {
+                // Said once.
+                self.account.give_up();
+                let text = error.to_string();
+                self.driver.with(|view, _| view.trouble(text));
+            }
+        }
+    }
+
+    /// Saves the drafts, and waits briefly for the last request to be sent.
+    pub async fn close(mut self) {
+        self.driver.with(|view, _| view.keep());
+        while self.next_ready().is_some() {}
+        if let Some(drafts) = self.drafts {
+            drafts.finish().await;
+        }
+        self.driver.settle(SETTLE).await;
+    }
+}

@@ -1,0 +1,25 @@
+//! The types that pass between the view and a front end: [`Action`]s in, [`Snapshot`]s and [`Notification`]s out.
+//!
+//! All but the two ids are `#[non_exhaustive]`, so new fields and variants break no program. Outside this crate, start
+//! from `Default` or a constructor.
+//!
+//! The web app exchanges these types as JSON, and `page/web/src/types.ts` is generated from them. After a change, run
+//! `CHATTY_TYPES=write cargo test -p chatty-page`. Use only what JavaScript can represent: 128-bit ids are strings,
+//! times are unix milliseconds, and a position in a log does not belong here.
+
+mod account;
+mod action;
+mod conversation;
+mod entry;
+mod snapshot;
+
+pub use account::{
+    AccountAction, AccountState, DeviceSummary, RequestStatus, RoomSummary, UserSummary,
+};
+pub use action::{Action, Viewport, Visibility};
+pub use conversation::{
+    ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,
+    Presence, Role,
+};
+pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
+pub use snapshot::{ConnectionState, Notification, ServerStatus, Snapshot};

@@ -1,0 +1,172 @@
+//! Account and cluster administration: what a front end shows outside the conversations.
+
+use chatty_core::chat::features::census::{Kind, Place, Resident, Seen};
+use chatty_core::chat::features::devices::{Device, Whose};
+use chatty_core::id::{AccountId, DeviceId, RoomId};
+use chatty_core::types::secret::Secret;
+use serde::{Deserialize, Serialize};
+
+use super::{Presence, Role};
+use crate::affairs::errands::Begun;
+
+/// A request about the user's account, or about the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum AccountAction {
+    /// Registers the account with this name and password.
+    Register(String, #[cfg_attr(feature = "ts", ts(type = "string"))] Secret),
+    /// Logs in with this name and password.
+    LogIn(String, #[cfg_attr(feature = "ts", ts(type = "string"))] Secret),
+    /// Changes the password: the current one, then the new one.
+    ChangePassword(
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+    ),
+    /// Logs out a device.
+    RevokeDevice(#[cfg_attr(feature = "ts", ts(type = "string"))] DeviceId),
+    /// Creates an invitation to a room, or only to the cluster, for this many people.
+    Invite(#[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>, u32),
+    /// Suspends a user, with a reason.
+    Suspend(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, String),
+    /// Lifts a suspension.
+    Unsuspend(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
+    /// Makes a guest's name available to others.
+    ReleaseName(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
+    /// Grants or revokes permission to invite people. [`Role::Founder`] transfers ownership.
+    SetClusterRole(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, Role),
+    /// Appoints a moderator for a room that has none.
+    AppointModerator(
+        #[cfg_attr(feature = "ts", ts(type = "string"))] RoomId,
+        #[cfg_attr(feature = "ts", ts(type = "string"))] AccountId,
+    ),
+    /// Loads [`AccountState::devices`] and [`AccountState::is_owner`].
+    LoadAccount,
+    /// Loads [`AccountState::users`].
+    LoadUsers,
+    /// Loads [`AccountState::rooms`].
+    LoadRooms,
+}
+
+/// The results of [`AccountAction`]s.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct AccountState {
+    /// The status of the latest request.
+    pub status: RequestStatus,
+    /// The devices that are logged in. Empty for an account without a password.
+    pub devices: Vec<DeviceSummary>,
+    /// Whether the user owns the cluster.
+    pub is_owner: bool,
+    /// The latest invitation: one link for programs, and one for each web address.
+    #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
+    pub links: Vec<Secret>,
+    /// The cluster's users, sorted by account.
+    pub users: Vec<UserSummary>,
+    /// The cluster's rooms, sorted by id.
+    pub rooms: Vec<RoomSummary>,
+    /// The `/password` dialogue in progress.
+    #[serde(skip)]
+    pub(crate) begun: Begun,
+}
+
+/// The status of an [`AccountAction`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RequestStatus {
+    /// Nothing has been requested.
+    #[default]
+    Idle,
+    /// Waiting for the response.
+    Pending,
+    /// Waiting for a server to check a name and password.
+    #[serde(rename = "pending")]
+    #[cfg_attr(feature = "ts", ts(skip))]
+    LoggingIn,
+    /// Succeeded.
+    Done,
+    /// Failed, for this reason.
+    Failed(String),
+}
+
+/// A device that is logged in to the user's account.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct DeviceSummary {
+    /// The device's id.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub id: DeviceId,
+    /// Its name.
+    pub name: String,
+    /// When it logged in, in unix milliseconds.
+    pub since_ms: u64,
+    /// Whether it is the device of this session.
+    pub is_current: bool,
+}
+
+/// A user, as the cluster's owner sees them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct UserSummary {
+    /// Their account.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub account: AccountId,
+    /// Their nickname.
+    pub nick: String,
+    /// Whether they have a password.
+    pub is_registered: bool,
+    /// Whether they are online.
+    pub presence: Presence,
+    /// The number of rooms they are in.
+    pub rooms: u32,
+    /// Their role in the cluster.
+    pub role: Role,
+    /// Why they are suspended, if they are.
+    pub suspended: Option<String>,
+}
+
+/// A room, as the cluster's owner sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct RoomSummary {
+    /// The room's id.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub id: RoomId,
+    /// Its name.
+    pub name: String,
+    /// The number of members.
+    pub members: u32,
+    /// The number of moderators. If there is none, the owner can appoint one.
+    pub moderators: u32,
+}
+
+impl From<Device> for DeviceSummary {
+    fn from(Device { id, name, since_ms, whose }: Device) -> Self {
+        Self { id, name, since_ms, is_current: whose == Whose::This }
+    }
+}
+
+impl From<Resident> for UserSummary {
+    fn from(Resident { account, nick, kind, seen, rooms, rank, suspended }: Resident) -> Self {
+        let presence = match seen {
+            Seen::Now => Presence::Online,
+            Seen::Until(since_ms) => Presence::Offline { since_ms },
+            Seen::Unknown => Presence::Offline { since_ms: 0 },
+        };
+        let is_registered = kind == Kind::Registered;
+        Self { account, nick, is_registered, presence, rooms, role: rank.into(), suspended }
+    }
+}
+
+impl From<Place> for RoomSummary {
+    fn from(Place { room, name, members, ops }: Place) -> Self {
+        Self { id: room, name, members, moderators: ops }
+    }
+}

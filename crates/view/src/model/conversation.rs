@@ -1,0 +1,203 @@
+//! Conversations and their members.
+
+use chatty_core::chat::features::people::{Person, State};
+use chatty_core::event::Rank;
+use chatty_core::id::{AccountId, RoomId};
+use serde::{Deserialize, Serialize};
+
+use super::{EntryId, TimelineEntry};
+
+/// Identifies a conversation. Unlike a name, it never changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ConversationId {
+    /// A room.
+    Room(#[cfg_attr(feature = "ts", ts(type = "string"))] RoomId),
+    /// The direct messages with an account.
+    Person(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
+}
+
+impl Default for ConversationId {
+    /// An id that no conversation has.
+    fn default() -> Self {
+        Self::Room(RoomId::cluster())
+    }
+}
+
+/// A conversation as the sidebar lists it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ConversationSummary {
+    /// The conversation's id.
+    pub id: ConversationId,
+    /// Its name, without `#` or `@`.
+    pub name: String,
+    /// Whether it is a private room.
+    pub is_private: bool,
+    /// The number of unread messages; 100 means 100 or more. Always 0 if muted.
+    pub unread: u8,
+    /// Unread mentions, highlights and direct messages. Muting leaves only mentions by name in rooms.
+    pub mentions: u8,
+    /// Whether it is muted.
+    pub is_muted: bool,
+    /// Whether it is the active conversation.
+    pub is_active: bool,
+    /// Whether it has a draft.
+    pub has_draft: bool,
+}
+
+/// The conversation that the user has open.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ActiveConversation {
+    /// The conversation's id.
+    pub id: ConversationId,
+    /// Its name, without `#` or `@`.
+    pub name: String,
+    /// Whether it is a private room.
+    pub is_private: bool,
+    /// The room's settings as arguments of `/room`. Empty until a server reports them.
+    pub rules: Vec<&'static str>,
+    /// The user's role. If absent, the server does not report it, so offer every action.
+    pub role: Option<Role>,
+    /// The topic, which may be empty.
+    pub topic: String,
+    /// The number of pinned messages.
+    pub pins: u16,
+    /// The entries in the viewport, oldest first.
+    pub entries: Vec<TimelineEntry>,
+    /// What precedes the first of them.
+    pub history: HistoryState,
+    /// The number of entries after the last of them.
+    pub newer: usize,
+    /// The first entry that was unread when the conversation was opened, if it is loaded.
+    pub first_unread: Option<EntryId>,
+    /// Whether the unread entries start above the viewport, loaded or not.
+    pub has_unread_above: bool,
+    /// The room's members. Empty for direct messages.
+    pub members: MemberList,
+    /// The composer's text.
+    pub draft: String,
+    /// Why the user can't send messages now, if they can't.
+    pub read_only_reason: Option<String>,
+    /// Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation.
+    pub is_draft_pending: bool,
+}
+
+/// What precedes the entries in the viewport.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum HistoryState {
+    /// Entries that are already loaded; a larger viewport includes them.
+    Loaded,
+    /// Possibly entries that [`Action::LoadOlder`](super::Action::LoadOlder) can fetch.
+    Unloaded,
+    /// Entries that are being fetched.
+    Loading,
+    /// Nothing: this is the start of the conversation.
+    #[default]
+    Complete,
+}
+
+/// The members of a room.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct MemberList {
+    /// The number of members.
+    pub total: u32,
+    /// How many of them are online.
+    pub online: u32,
+    /// The first 100 members: online, then away, then offline.
+    pub people: Vec<Member>,
+}
+
+/// A member of a room.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Member {
+    /// Their account.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub account: AccountId,
+    /// Their nickname.
+    pub nick: String,
+    /// Their role in the room.
+    pub role: Role,
+    /// Whether they are online.
+    pub presence: Presence,
+}
+
+/// A user's role in a room, or in the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Role {
+    /// No special permissions.
+    #[default]
+    Member,
+    /// Moderates the room. In the cluster, may invite people.
+    Moderator,
+    /// Created the room. In the cluster, the owner.
+    Founder,
+}
+
+/// Whether a user is online.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Presence {
+    /// Connected.
+    #[default]
+    Online,
+    /// Connected, but marked as away.
+    Away {
+        /// Since when, in unix milliseconds.
+        since_ms: u64,
+        /// The away message, which may be empty.
+        reason: String,
+    },
+    /// Not connected.
+    Offline {
+        /// Since when, in unix milliseconds; 0 if unknown.
+        since_ms: u64,
+    },
+}
+
+impl From<Person> for Member {
+    fn from(Person { account, nick, rank, state }: Person) -> Self {
+        let presence = match state {
+            State::Here => Presence::Online,
+            State::Away { since_ms, why } => Presence::Away { since_ms, reason: why },
+            State::Gone { since_ms } => Presence::Offline { since_ms },
+        };
+        Self { account, nick, role: rank.into(), presence }
+    }
+}
+
+impl From<Rank> for Role {
+    fn from(rank: Rank) -> Self {
+        match rank {
+            Rank::Member => Self::Member,
+            Rank::Op => Self::Moderator,
+            Rank::Founder => Self::Founder,
+        }
+    }
+}
+
+impl From<Role> for Rank {
+    fn from(role: Role) -> Self {
+        match role {
+            Role::Member => Self::Member,
+            Role::Moderator => Self::Op,
+            Role::Founder => Self::Founder,
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! What the view gives to a front end.
+
+use chatty_core::id::Slot;
+use serde::Serialize;
+
+use super::{ActiveConversation, ConversationId, ConversationSummary};
+
+/// Everything that a front end draws.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Snapshot {
+    /// The user's nickname.
+    pub me: String,
+    /// The state of the connection to the cluster.
+    pub connection: ConnectionState,
+    /// The cluster's servers, sorted by name.
+    pub servers: Vec<ServerStatus>,
+    /// Rooms by name, then direct messages, most recent first.
+    pub conversations: Vec<ConversationSummary>,
+    /// The active conversation. Absent only until the first one opens.
+    pub active: Option<ActiveConversation>,
+    /// The servers' time in unix milliseconds; 0 until a server has responded.
+    pub clock_ms: u64,
+}
+
+/// The state of the connection to the cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum ConnectionState {
+    /// Connected to a server.
+    #[default]
+    Connected,
+    /// Trying to reach a server.
+    Connecting {
+        /// Time since the connection was lost, or since the start.
+        elapsed_ms: u64,
+        /// The latest error of each server that was tried.
+        errors: Vec<String>,
+    },
+    /// The session has ended, for this reason. The reason is empty if the user quit.
+    Closed(String),
+}
+
+/// One server of the cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ServerStatus {
+    /// The server's name.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub name: Slot,
+    /// Whether it is running, as far as the current server knows.
+    pub is_up: bool,
+    /// Whether this session is connected to it.
+    pub is_current: bool,
+}
+
+impl ServerStatus {
+    /// The status of the server `name`.
+    pub const fn new(name: Slot, is_up: bool, is_current: bool) -> Self {
+        Self { name, is_up, is_current }
+    }
+}
+
+/// A mention or direct message that the user is not looking at.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+// Browsers have a global `Notification`.
+#[cfg_attr(feature = "ts", derive(ts_rs::TS), ts(rename = "ChatNotification"))]
+#[non_exhaustive]
+pub struct Notification {
+    /// Where the message was sent.
+    pub conversation: ConversationId,
+    /// The conversation's name.
+    pub name: String,
+    /// The author's nickname.
+    pub author: String,
+    /// The message.
+    pub text: String,
+}

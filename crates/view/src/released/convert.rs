@@ -1,0 +1,198 @@
+//! Converts between the released types and [`crate::model`].
+//!
+//! When the model gains a variant, map it to the closest released one here. New fields are left out.
+
+use chatty_core::chat::features::people::{self, Person};
+use chatty_core::chat::features::settings::Switch;
+
+use super::{
+    Act, Affair, Call, Crowd, Entry, Front, Kind, Line, Look, Older, Screen, Sees, ServerSeen,
+    Standing, State, Who,
+};
+use crate::model::{
+    AccountAction, Action, ActiveConversation, Author, ConnectionState, ConversationSummary,
+    DeliveryState, EntryKind, HistoryState, Member, Notification, Presence, ServerStatus, Snapshot,
+    TimelineEntry, Viewport, Visibility,
+};
+
+fn all<T: From<U>, U>(items: Vec<U>) -> Vec<T> {
+    items.into_iter().map(T::from).collect()
+}
+
+impl From<Act> for Action {
+    fn from(act: Act) -> Self {
+        match act {
+            Act::Draft(text) => Self::SetDraft(text),
+            Act::Enter => Self::Submit,
+            Act::Run(text) => Self::RunCommand(text),
+            Act::Settle(affair) => Self::Account(affair.into()),
+            Act::Go(id) => Self::Open(id),
+            Act::Find(name) => Self::OpenByName(name),
+            Act::NextWithNews => Self::NextUnread,
+            Act::Leave(id) => Self::Leave(id),
+            Act::Mute(id, Switch::On) => Self::Mute(id),
+            Act::Mute(id, Switch::Off) => Self::Unmute(id),
+            Act::Shown(id) => Self::MarkRead(id),
+            Act::Older => Self::LoadOlder,
+            Act::FirstNew => Self::LoadFirstUnread,
+            Act::Again(id) => Self::Retry(id),
+            Act::Drop(id) => Self::Dismiss(id),
+            Act::Quit => Self::Quit,
+        }
+    }
+}
+
+impl From<Affair> for AccountAction {
+    fn from(affair: Affair) -> Self {
+        match affair {
+            Affair::Register(name, password) => Self::Register(name, password),
+            Affair::LogIn(name, password) => Self::LogIn(name, password),
+            Affair::ChangePassword(old, new) => Self::ChangePassword(old, new),
+            Affair::TakeBack(device) => Self::RevokeDevice(device),
+            Affair::Invite(room, people) => Self::Invite(room, people),
+            Affair::Suspend(account, reason) => Self::Suspend(account, reason),
+            Affair::Restore(account) => Self::Unsuspend(account),
+            Affair::Free(account) => Self::ReleaseName(account),
+            Affair::Office(account, rank) => Self::SetClusterRole(account, rank.into()),
+            Affair::Op(room, account) => Self::AppointModerator(room, account),
+            Affair::Account => Self::LoadAccount,
+            Affair::People => Self::LoadUsers,
+            Affair::Rooms => Self::LoadRooms,
+        }
+    }
+}
+
+impl From<Look> for Viewport {
+    fn from(look: Look) -> Self {
+        Self::new(look.lines, look.upto)
+    }
+}
+
+impl From<Sees> for Visibility {
+    fn from(sees: Sees) -> Self {
+        match sees {
+            Sees::Somebody => Self::Visible,
+            Sees::Nobody => Self::Hidden,
+        }
+    }
+}
+
+impl From<Notification> for Call {
+    fn from(Notification { conversation, name, author, text, .. }: Notification) -> Self {
+        Self { conv: conversation, name, who: author, text }
+    }
+}
+
+impl From<Snapshot> for Screen {
+    fn from(snapshot: Snapshot) -> Self {
+        let server = |ServerStatus { name, is_up, is_current, .. }| ServerSeen {
+            name,
+            is_up,
+            is_mine: is_current,
+        };
+        Self {
+            me: snapshot.me,
+            standing: match snapshot.connection {
+                ConnectionState::Connected => Standing::Attached,
+                ConnectionState::Connecting { elapsed_ms, errors } => {
+                    Standing::Connecting { for_ms: elapsed_ms, why: errors }
+                }
+                ConnectionState::Closed(reason) => Standing::Ended(reason),
+            },
+            servers: snapshot.servers.into_iter().map(server).collect(),
+            list: all(snapshot.conversations),
+            front: snapshot.active.map(Front::from),
+            clock_ms: snapshot.clock_ms,
+        }
+    }
+}
+
+impl From<ConversationSummary> for Entry {
+    fn from(summary: ConversationSummary) -> Self {
+        Self {
+            conv: summary.id,
+            name: summary.name,
+            is_closed: summary.is_private,
+            unread: summary.unread,
+            calls: summary.mentions,
+            is_muted: summary.is_muted,
+            is_front: summary.is_active,
+            has_draft: summary.has_draft,
+        }
+    }
+}
+
+impl From<ActiveConversation> for Front {
+    fn from(active: ActiveConversation) -> Self {
+        let members = active.members;
+        Self {
+            conv: active.id,
+            name: active.name,
+            is_closed: active.is_private,
+            rank: active.role.map(Into::into),
+            topic: active.topic,
+            pins: active.pins,
+            lines: all(active.entries),
+            older: match active.history {
+                HistoryState::Loaded => Older::Here,
+                HistoryState::Unloaded => Older::Perhaps,
+                HistoryState::Loading => Older::Coming,
+                HistoryState::Complete => Older::Nothing,
+            },
+            newer: active.newer,
+            first_new: active.first_unread,
+            has_new_above: active.has_unread_above,
+            crowd: Crowd {
+                count: members.total,
+                here: members.online,
+                people: all(members.people),
+            },
+            draft: active.draft,
+            silence: active.read_only_reason,
+            is_typed_ahead: active.is_draft_pending,
+        }
+    }
+}
+
+impl From<Member> for Person {
+    fn from(Member { account, nick, role, presence, .. }: Member) -> Self {
+        let state = match presence {
+            Presence::Online => people::State::Here,
+            Presence::Away { since_ms, reason } => people::State::Away { since_ms, why: reason },
+            Presence::Offline { since_ms } => people::State::Gone { since_ms },
+        };
+        Self { account, nick, rank: role.into(), state }
+    }
+}
+
+impl From<TimelineEntry> for Line {
+    fn from(entry: TimelineEntry) -> Self {
+        Self {
+            id: entry.id,
+            kind: match entry.kind {
+                EntryKind::Message => Kind::Said,
+                EntryKind::Emote => Kind::Done,
+                EntryKind::Notice => Kind::Notice,
+                EntryKind::Event => Kind::Happened,
+                EntryKind::Info => Kind::Answer,
+                EntryKind::Error => Kind::Trouble,
+            },
+            who: entry.author.map(|Author { account, nick, is_me, .. }| Who {
+                account,
+                nick,
+                is_me,
+            }),
+            time_ms: entry.time_ms,
+            text: all(entry.text),
+            state: match entry.delivery {
+                DeliveryState::Sending => State::Sending,
+                DeliveryState::Stored => State::Stored,
+                DeliveryState::Replicated => State::Safe,
+                DeliveryState::Rejected(reason) => State::Refused(reason),
+                DeliveryState::Unconfirmed(reason) => State::Doubtful(reason),
+            },
+            calls: entry.mentions_me,
+            first_unread: entry.is_first_unread,
+        }
+    }
+}
