@@ -4,7 +4,8 @@
 //! one unfinished batch. It is at the end, and any of its pages may be there or not. The database takes such a batch
 //! for damage and refuses to open, or drops everything from it on without a word. So it is decided here: an unfinished
 //! batch with nothing behind it is cut off, and costs itself alone. A broken one with whole ones behind it was written
-//! once: that is damage, and `mend.rs` opens a copy without it ([`leave_out_broken`]).
+//! once: that is damage, and `mend.rs` opens a copy without it ([`leave_out_broken`]). Damage to the last batch looks
+//! like a torn write, so the bytes that are cut off are saved in a file beside the journal ([`save_tail`]).
 //!
 //! The database also takes memory for a row before it reads it: one flipped bit in a length and it asks
 //! for up to 4 GiB. No journal with a broken batch reaches it.
@@ -30,6 +31,8 @@ use rustix::fs::{Advice, fadvise};
 use rustix::io::Errno;
 use xxhash_rust::xxh3::Xxh3;
 
+use crate::files;
+
 /// Far more than any row takes: an event fits a frame of 1 MiB.
 const ROW_BYTES_MAX: u32 = 16 * 1024 * 1024;
 /// No batch is shorter: its beginning and its end.
@@ -40,6 +43,10 @@ const COMPRESSED: u8 = 1;
 const TRAILER: &[u8] = b"FJL\x03";
 /// What a journal with broken batches is called once it is copied without them.
 const BROKEN: &str = "broken";
+/// The extension of the numbered files that hold bytes cut off a journal.
+const TAIL: &str = "cut";
+/// How many of those files are retained.
+const TAILS_MAX: usize = 16;
 
 /// Cuts an unfinished batch off the newest journal in the database's folder.
 ///
@@ -60,10 +67,31 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
             return Err(StoreError::Corrupt(why));
         }
         tracing::info!("{}: the write that was under way at the end is left out", path.display());
+        // This also runs when the disk is full, and the server must open its database then.
+        match save_tail(folder, &behind) {
+            Ok(saved) => tracing::info!(at = whole.bytes, "its bytes are in {}", saved.display()),
+            Err(error) => tracing::warn!("its {} bytes could not be saved: {error}", behind.len()),
+        }
         let file = File::options().write(true).open(path).map_err(io)?;
         file.set_len(whole.bytes).and_then(|()| file.sync_all()).map_err(io)?;
     }
     Ok(())
+}
+
+/// Writes bytes that are about to be cut off a journal to a new file, and deletes the oldest such files.
+fn save_tail(folder: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
+    let earlier = numbered(folder, TAIL);
+    let next =
+        earlier.last().and_then(|path| number(path)).map_or(0, |last| last.saturating_add(1));
+    let path = folder.join(format!("{next}.{TAIL}"));
+    let mut file = File::create(&path)?;
+    if let Err(error) = file.write_all(bytes).and_then(|()| file.sync_all()) {
+        files::remove(&path)?;
+        return Err(error);
+    }
+    files::sync_folder(folder)?;
+    earlier.iter().rev().skip(TAILS_MAX - 1).try_for_each(|old| files::remove(old))?;
+    Ok(path)
 }
 
 /// Copies each journal with a broken batch without it, so that the database reads what is before and
@@ -101,14 +129,22 @@ pub(super) fn leave_out_broken(folder: &Path) -> Result<(), StoreError> {
 
 /// The oldest first. What cannot be listed or read is the database's to complain of, in its own words.
 fn journals(folder: &Path) -> Vec<PathBuf> {
+    numbered(folder, "jnl")
+}
+
+/// The files with that extension, sorted by the number in their names.
+fn numbered(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let mut journals: Vec<PathBuf> = entries
+    let mut found: Vec<PathBuf> = entries
         .map(|entry| entry.path())
-        .filter(|path| path.extension().is_some_and(|extension| extension == "jnl"))
+        .filter(|path| path.extension().is_some_and(|its| its == extension))
         .collect();
-    let number = |path: &Path| path.file_stem()?.to_str()?.parse::<u64>().ok();
-    journals.sort_by_key(|path| number(path));
-    journals
+    found.sort_by_key(|path| number(path));
+    found
+}
+
+fn number(path: &Path) -> Option<u64> {
+    path.file_stem()?.to_str()?.parse().ok()
 }
 
 /// Has the kernel write what it has not written yet, and read the file anew.
@@ -128,8 +164,8 @@ fn is_empty(journal: &Path) -> bool {
 #[derive(Clone, Copy, Default)]
 struct Whole {
     bytes: u64,
-    /// The number of the last.
-    number: u64,
+    /// The number of the last, if there is one.
+    number: Option<u64>,
 }
 
 /// The whole batches at the beginning of a journal, and what was written behind them: not the room
@@ -180,17 +216,31 @@ fn through(from: &mut impl Read) -> Whole {
     whole
 }
 
-/// Where a whole batch begins behind a broken one; `last` is the number of the last whole one. The next
-/// one's must fit what lies between: somebody could write a text that looks like a batch, and does not
-/// know the numbers.
-fn next_whole(behind: &[u8], last: u64) -> Option<usize> {
-    let mut entry = Vec::new();
-    let begins = |start: &usize| behind.get(*start) == Some(&(Tag::Begin as u8));
-    (1..behind.len()).filter(begins).find(|start| {
-        let found = batch(&mut behind.get(*start..).unwrap_or_default(), &mut entry);
-        let between = *start as u64 / BATCH_BYTES_MIN;
-        found.is_ok_and(|found| (last..=last + 1 + between).contains(&found.number))
-    })
+/// Where whole batches resume after a broken one. `last` is the number of the last whole batch before it.
+///
+/// A message could contain bytes that look like a batch, so the numbers must be close to `last`, which users don't
+/// know. There are two exceptions:
+/// - The database numbers batches across journals and deletes old journals, so any number can follow a broken first
+///   batch.
+/// - Flushes and compactions use up numbers too, so any higher number is accepted if the batches reach the end of the
+///   journal. An imitation is followed by the rest of the batch that contains it.
+fn next_whole(behind: &[u8], last: Option<u64>) -> Option<usize> {
+    let mut start = 1;
+    while let Some(mut rest) = behind.get(start..) {
+        let run = through(&mut rest);
+        let end = start + usize::try_from(run.bytes).ok()?;
+        if let Some(number) = run.number {
+            let Some(last) = last else { return Some(start) };
+            let is_close = |gap| gap <= 1 + end as u64 / BATCH_BYTES_MIN;
+            if number.checked_sub(last).is_some_and(|gap| is_close(gap) || end == behind.len()) {
+                return Some(start);
+            }
+        }
+        let skipped =
+            behind.get(end..)?.iter().skip(1).position(|byte| *byte == Tag::Begin as u8)?;
+        start = end + 1 + skipped;
+    }
+    None
 }
 
 /// What an entry begins with.
@@ -233,7 +283,7 @@ fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<Whole> {
     let trailer: [u8; 4] = read(from, entry)?;
     let is_whole = tag == Tag::End as u8 && trailer == TRAILER && checksum == sum.digest();
     bytes += entry.len() as u64;
-    is_whole.then_some(Whole { bytes, number }).ok_or_else(broken)
+    is_whole.then_some(Whole { bytes, number: Some(number) }).ok_or_else(broken)
 }
 
 fn row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
@@ -281,5 +331,85 @@ mod tests {
         written[..4].copy_from_slice(b"torn");
         written[1 << 20] = b'!';
         assert!(behind == written, "{} bytes", behind.len());
+    }
+
+    /// Where the value of the row begins in [`encoded`].
+    const VALUE_AT: usize = 13 + 21;
+
+    /// A batch with one row.
+    fn encoded(number: u64, value: &[u8]) -> Vec<u8> {
+        let length = u32::try_from(value.len()).unwrap().to_le_bytes();
+        let row = [&[Tag::Row as u8][..], &[0; 12], &length, &length, value].concat();
+        let begin = [&[Tag::Begin as u8][..], &1_u32.to_le_bytes(), &number.to_le_bytes()].concat();
+        let checksum = xxhash_rust::xxh3::xxh3_64(&row).to_le_bytes();
+        [&begin[..], &row, &[Tag::End as u8], &checksum, TRAILER].concat()
+    }
+
+    fn damaged(number: u64) -> Vec<u8> {
+        let mut batch = encoded(number, b"damaged");
+        batch[VALUE_AT] ^= 1;
+        batch
+    }
+
+    /// A database folder with a single journal.
+    fn with_journal(content: &[u8]) -> (tempfile::TempDir, PathBuf) {
+        let folder = tempfile::TempDir::new().unwrap();
+        let journal = folder.path().join("1.jnl");
+        fs::write(&journal, content).unwrap();
+        (folder, journal)
+    }
+
+    #[track_caller]
+    fn assert_only_the_broken_batch_is_lost(before: &[u8], broken: &[u8], after: &[u8]) {
+        let content = [before, broken, after].concat();
+        let (folder, journal) = with_journal(&content);
+
+        let checked = check(folder.path());
+        assert!(matches!(checked, Err(StoreError::Corrupt(_))), "{checked:?}");
+        assert_eq!(fs::read(&journal).unwrap(), content);
+
+        leave_out_broken(folder.path()).unwrap();
+        assert_eq!(fs::read(&journal).unwrap(), [before, after].concat());
+        assert_eq!(fs::read(journal.with_extension(BROKEN)).unwrap(), content);
+    }
+
+    #[test]
+    fn a_broken_first_batch_of_a_later_journal_is_damage() {
+        let after = encoded(500_001, b"acknowledged");
+        assert_only_the_broken_batch_is_lost(&[], &damaged(500_000), &after);
+        assert_only_the_broken_batch_is_lost(&[], &[0; 4096], &after);
+    }
+
+    #[test]
+    fn a_broken_batch_is_damage_even_if_compactions_used_up_the_next_numbers() {
+        let after = [encoded(900, b"acknowledged"), encoded(901, b"this too")].concat();
+        assert_only_the_broken_batch_is_lost(&encoded(7, b"first"), &damaged(8), &after);
+    }
+
+    #[test]
+    fn an_imitation_of_a_batch_inside_a_torn_write_is_not_recovered() {
+        let first = encoded(7, b"first");
+        let mut torn = encoded(8, &[&encoded(900, b"imitation")[..], b"more text"].concat());
+        torn.truncate(torn.len() - 5);
+        let (folder, journal) = with_journal(&[&first[..], &torn].concat());
+
+        check(folder.path()).unwrap();
+
+        assert_eq!(fs::read(journal).unwrap(), first);
+    }
+
+    #[test]
+    fn the_newest_tails_that_were_cut_off_are_saved() {
+        let first = encoded(7, b"first");
+        let (folder, journal) = with_journal(&first);
+        let tails: Vec<Vec<u8>> = (8..).take(TAILS_MAX + 2).map(damaged).collect();
+        for tail in &tails {
+            fs::write(&journal, [&first[..], tail].concat()).unwrap();
+            check(folder.path()).unwrap();
+            assert_eq!(fs::read(&journal).unwrap(), first);
+        }
+
+        let saved = numbered(folder.path(), TAIL).into_iter().map(|file| fs::read(file).unwrap());
+        assert_eq!(saved.collect::<Vec<_>>(), tails[2..]);
     }
 }
