@@ -48,8 +48,12 @@ pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// Writes a file: the whole of it or, if this fails, the one before stays.
+/// Writes a file: the whole of it or, if this fails, the one before stays. A symbolic link to a file is followed.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not a regular file"));
+    }
     let draft = beside(path, &format!("{}.tmp", std::process::id()));
     replace(path, &draft, |file| file.write_all(bytes))?;
     sync_name(path)
@@ -79,4 +83,26 @@ pub(crate) fn replace(
 pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     File::open(folder.unwrap_or(Path::new(".")))?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_follows_a_symbolic_link_and_replaces_no_special_file() {
+        let folder = std::env::temp_dir().join(format!("chatty-links-{}", std::process::id()));
+        fs::create_dir_all(&folder).unwrap();
+        let [link, target, socket] = ["link", "target", "socket"].map(|name| folder.join(name));
+        fs::write(&target, "old").unwrap();
+        std::os::unix::fs::symlink("target", &link).unwrap();
+        std::os::unix::net::UnixListener::bind(&socket).unwrap();
+
+        write(&link, b"new").unwrap();
+        write(&socket, b"new").unwrap_err();
+
+        assert_eq!(fs::read(&target).unwrap(), b"new");
+        assert!(link.is_symlink() && !socket.is_file());
+        fs::remove_dir_all(folder).unwrap();
+    }
 }

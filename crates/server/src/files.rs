@@ -2,12 +2,15 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use chatty_core::types::encoding::text_of;
 
 use crate::file_owner;
+
+/// How many symbolic links in a row are followed: as many as Linux follows.
+const LINKS_MAX: usize = 40;
 
 /// Who may read a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -111,12 +114,37 @@ pub fn make_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     made.map_err(FileError::new(path, "making the folder"))
 }
 
-/// Replaces a file: after a crash at any moment it is the old one or the new one, and once this
+/// Follows symbolic links to the file that a write to `path` should replace. That file need not exist.
+///
+/// # Errors
+/// The links form a loop, or one belongs to another user and leads out of that user's folders. Root often writes in the
+/// server's folder, and the server's user must not be able to redirect that to a system file.
+pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
+    let mut path = path.to_owned();
+    for _ in 0..=LINKS_MAX {
+        let link = fs::symlink_metadata(&path).ok().filter(fs::Metadata::is_symlink);
+        let Some(link) = link else { return Ok(path) };
+        let target = path.with_file_name(fs::read_link(&path)?);
+        let is_trusted = [0, rustix::process::geteuid().as_raw()].contains(&link.uid());
+        if !is_trusted && fs::metadata(target.with_file_name("."))?.uid() != link.uid() {
+            let why = format!(
+                "it is another user's link to {}; use that path if you mean it",
+                target.display()
+            );
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+        }
+        path = target;
+    }
+    Err(rustix::io::Errno::LOOP.into())
+}
+
+/// Replaces a file, or the target of a symbolic link: after a crash at any moment it is the old one or the new one, and once this
 /// returns the new one, also after a power cut.
 ///
 /// # Errors
 /// The system's; the file is then as it was.
 pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
+    let path = &follow_links(path).map_err(FileError::new(path, "writing"))?;
     let mut name = path.file_name().unwrap_or_default().to_owned();
     name.push(".new");
     let new = path.with_file_name(name);
@@ -134,4 +162,51 @@ pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
         sync_name(path)
     };
     write().map_err(FileError::new(path, "writing"))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::{lchown, symlink};
+
+    use tempfile::TempDir;
+
+    use super::*;
+
+    #[test]
+    fn writing_through_symbolic_links_replaces_the_target_and_keeps_the_links() {
+        let dir = TempDir::new().unwrap();
+        let [first, second, target] = ["first", "second", "target"].map(|n| dir.path().join(n));
+        symlink("second", &first).unwrap();
+        symlink(&target, &second).unwrap();
+        for text in ["created", "replaced"] {
+            write(&first, text, Readable::ByAll).unwrap();
+            assert_eq!(fs::read_to_string(&target).unwrap(), text);
+            assert!(first.is_symlink() && second.is_symlink());
+        }
+    }
+
+    #[test]
+    fn a_loop_of_links_is_an_error() {
+        let dir = TempDir::new().unwrap();
+        let link = dir.path().join("link");
+        symlink("link", &link).unwrap();
+        let error = write(&link, "", Readable::ByAll).unwrap_err().to_string();
+        assert!(error.contains("symbolic links") && link.is_symlink(), "{error}");
+    }
+
+    #[test]
+    fn another_users_link_is_followed_only_into_their_own_folder() {
+        if !nix::unistd::Uid::effective().is_root() {
+            return; // only root can create files for another user
+        }
+        let dir = TempDir::new().unwrap();
+        let link = dir.path().join("link");
+        symlink("target", &link).unwrap();
+        lchown(&link, Some(65534), None).unwrap();
+        let error = follow_links(&link).unwrap_err().to_string();
+        assert!(error.contains("another user's link"), "{error}");
+
+        lchown(dir.path(), Some(65534), None).unwrap();
+        assert_eq!(follow_links(&link).unwrap(), dir.path().join("target"));
+    }
 }
