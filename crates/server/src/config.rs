@@ -3,6 +3,7 @@
 //! The file that `init` writes explains every key (`template`). A mistake is reported in one line with the file, the
 //! line, the key and what would be right (`keys`).
 
+mod duplicate;
 mod keys;
 mod level;
 mod pasted;
@@ -229,12 +230,16 @@ fn not_toml(file: &Path, text: &str, error: &toml::de::Error) -> ConfigError {
     let start = error.span().map_or(0, |span| span.start);
     let line = text.get(..start).unwrap_or_default().matches('\n').count();
     let wrong = text.lines().nth(line).unwrap_or_default();
-    let pasted = pasted::told(wrong).map(str::to_owned);
+    let advice = if error.message().starts_with("duplicate key") {
+        duplicate::explain(text, line)
+    } else {
+        pasted::told(wrong).map(str::to_owned)
+    };
     ConfigError::Parse {
         file: file.to_owned(),
         line: line + 1,
         text: wrong.trim().to_owned(),
-        what: pasted.unwrap_or_else(|| error.message().replace('\n', ", ")),
+        what: advice.unwrap_or_else(|| error.message().replace('\n', ", ")),
     }
 }
 
