@@ -235,7 +235,8 @@ impl Alert {
             Self::Now => tracing::error!(days, "the certificate ends in {days} days; {renew}"),
             Self::Over => tracing::error!(
                 "the certificate has expired, by this machine's clock: mend the clock if it is \
-                 wrong, else no server or client connects to this one any more; {renew}"
+                 wrong. Programs and other servers can't connect any more; browsers work for as long \
+                 as the links to the other servers last; {renew}"
             ),
             Self::Early => tracing::error!(
                 "the certificate was made in the future, by this machine's clock: mend the clock"
