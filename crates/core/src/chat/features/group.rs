@@ -39,7 +39,7 @@ const MARK_CHARS: usize = 7;
 pub struct Group {
     /// Its name; `None`: the names of its people.
     pub name: Option<String>,
-    /// Who is in it besides the asker.
+    /// Who is in it besides the asker. A group with a name may start with nobody else.
     pub people: Vec<Whom>,
 }
 
@@ -79,7 +79,8 @@ impl Ask for Group {
                 people.push(account);
             }
         }
-        if people.is_empty() || people.len() > GROUP_MAX {
+        let is_private_room = self.name.is_some() && self.people.is_empty();
+        if (people.is_empty() && !is_private_room) || people.len() > GROUP_MAX {
             let why = format!("a group begins with you and 1 to {GROUP_MAX} others");
             return Err((Why::Invalid, why));
         }

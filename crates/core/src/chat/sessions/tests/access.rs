@@ -534,3 +534,15 @@ fn whoever_registers_is_told_that_he_may_write_where_only_such_people_do() {
     assert_eq!(does(&mut world, bob, &register::Register { name, password, device }), "done");
     assert_eq!(silence(&mut world), "");
 }
+
+#[test]
+fn a_private_room_can_start_with_its_founder_alone() {
+    let (mut world, [ann, bob, _]) = people();
+    let alone = |name: Option<&str>| Group { name: name.map(str::to_owned), people: vec![] };
+    assert_eq!(does(&mut world, ann, &alone(Some("plans"))), "open plans: ");
+    let rooms = world.replica.rooms();
+    let room = rooms.find("plans").unwrap();
+    assert_eq!((Rules::of(rooms, room).door, rooms.members(room).count()), (Door::Invited, 1));
+    assert!(does(&mut world, bob, &alone(Some("plans"))).contains("choose another name"));
+    assert!(does(&mut world, bob, &alone(None)).starts_with("Invalid"));
+}
