@@ -173,7 +173,7 @@ function look({ before, patience }) {
       server.querySelector(".mine") ? "◉" : server.querySelector(".up") ? "●" : "○",
     );
     return [
-      [row(text(".list .me bdi"), ...dots.sort()), ...all(".list .rooms button").map(entry)],
+      [row(text(".list .me bdi"), ...dots.sort()), ...all(".list .rooms li button").map(entry)],
       [
         row(text(".head h1"), text(".head .closed") && "◇"),
         ...all(".notice, .log .new, .log .line").map(line),

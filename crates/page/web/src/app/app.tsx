@@ -3,6 +3,7 @@
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Action, Snapshot } from "../types";
+import { useBack } from "./back";
 import { Box } from "./box";
 import { call, isToBeAsked, showCalls } from "./calls";
 import { Crowd } from "./crowd";
@@ -68,6 +69,8 @@ export function App({ talk, leave }: Props) {
   };
 
   useKeyboard();
+  // On a phone, Back leads from a conversation to the list, and only from there out of the app.
+  useBack(hasList || open === "home" ? null : () => setOpen("home"), "bottom");
   useEffect(() => {
     own.name = me;
   }, [me]);
@@ -104,7 +107,8 @@ export function App({ talk, leave }: Props) {
       screen={screen}
       go={(conv) => go({ open: conv })}
       jump={() => setOpen("jump")}
-      group={() => setOpen("group")}
+      browse={() => setOpen("group")}
+      invite={() => setOpen("invite_all")}
       me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}
     />
   );
@@ -120,7 +124,7 @@ export function App({ talk, leave }: Props) {
           <Head
             front={front}
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
-            calls={calls}
+            list={list}
             openList={() => setOpen("list")}
             openCrowd={() => setOpen("crowd")}
             openRoom={(beside) => setOpen({ what: "room", beside: beside.getBoundingClientRect() })}
@@ -154,9 +158,11 @@ export function App({ talk, leave }: Props) {
         {!front && <p class="waiting">One moment…</p>}
       </main>
       {hasCrowd && crowd && <aside aria-label={`People in ${front.name}`}>{crowd}</aside>}
-      {open && !(open === "list" && hasList) && !(open === "crowd" && (hasCrowd || !crowd)) && (
-        <Opened {...{ open, screen, talk, leave, list: rooms, crowd, act, go, command: run, setOpen }} />
-      )}
+      {open &&
+        !((open === "list" || open === "home") && hasList) &&
+        !(open === "crowd" && (hasCrowd || !crowd)) && (
+          <Opened {...{ open, screen, talk, leave, list: rooms, crowd, act, go, command: run, setOpen }} />
+        )}
     </div>
   );
 }

@@ -5,7 +5,7 @@ import { Component, createRef } from "preact";
 import type { ActiveConversation } from "../types";
 import { type Wish, wishOf } from "./account";
 import { type Typed, agreed, take, wordOf } from "./complete";
-import { KEYS_HELP } from "./keys";
+import { KEYS_HELP, isMac } from "./keys";
 import { Said } from "./said";
 import { type Talk, keyOf } from "./talk";
 
@@ -42,6 +42,8 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   #area = createRef<HTMLTextAreaElement>();
   #said = new Said();
   #isComposing = false;
+  /** Whether a physical Shift key is held. */
+  #isShiftDown = false;
   /** What the session was told last, and when. */
   #told = "";
   #toldAt = 0;
@@ -171,14 +173,26 @@ export class Box extends Component<Props, { offer: Offer | null }> {
 
   #onKey = (event: KeyboardEvent) => {
     const area = this.#area.current;
-    if (!area || isOfLetter(event)) return;
+    if (!area) return;
+    this.#trackShift(event);
     if (this.#onOffer(event) || this.#onText(event, area)) event.preventDefault();
   };
+
+  #trackShift = (event: KeyboardEvent) => {
+    if (event.code.startsWith("Shift")) this.#isShiftDown = event.type === "keydown";
+    else if (!event.shiftKey) this.#isShiftDown = false;
+  };
+
+  /** Whether no modifier is held. The on-screen keyboard of iOS reports Shift wherever a sentence may start. */
+  #isPlain(event: KeyboardEvent): boolean {
+    const hasShift = event.shiftKey && (this.#isShiftDown || !isIos());
+    return !event.ctrlKey && !event.altKey && !event.metaKey && !hasShift;
+  }
 
   /** Keys for the names on offer. Returns whether it was one. */
   #onOffer(event: KeyboardEvent): boolean {
     const { offer } = this.state;
-    if (!offer || !isPlain(event)) return false;
+    if (!offer || !this.#isPlain(event)) return false;
     const { names, at } = offer;
     const chosen = names[at];
     if (event.key === "ArrowDown") this.setState({ offer: { names, at: (at + 1) % names.length } });
@@ -197,7 +211,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     if ((event.key === "Enter" && event.altKey) || (event.key === "j" && event.ctrlKey)) {
       return insert("\n");
     }
-    if (!isPlain(event)) return false;
+    if (!this.#isPlain(event)) return false;
     switch (event.key) {
       case "Enter":
         this.say();
@@ -286,6 +300,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
         <textarea
           ref={this.#area}
           rows={1}
+          dir="auto"
           aria-label={`Message to ${front.name}`}
           aria-autocomplete="list"
           aria-controls={offer ? "offer" : undefined}
@@ -295,6 +310,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
           autocomplete="off"
           onInput={this.#onInput}
           onKeyDown={this.#onKey}
+          onKeyUp={this.#trackShift}
           onBlur={this.flush}
           onCompositionStart={() => (this.#isComposing = true)}
           onCompositionEnd={() => {
@@ -314,12 +330,8 @@ const offerId = (at: number) => `offer-${String(at)}`;
 // eslint-disable-next-line @typescript-eslint/no-deprecated
 const insert = (text: string) => document.execCommand(text ? "insertText" : "delete", false, text);
 
-/** Whether a key belongs to a letter that is being composed. Safari marks the last one by its code alone. */
-// eslint-disable-next-line @typescript-eslint/no-deprecated
-const isOfLetter = (event: KeyboardEvent) => event.isComposing || event.keyCode === 229;
-
-const isPlain = (event: KeyboardEvent) =>
-  !event.ctrlKey && !event.altKey && !event.metaKey && !event.shiftKey;
+/** An iPad calls itself a Mac, but no Mac has a touch screen. */
+const isIos = () => isMac() && (navigator.maxTouchPoints > 1 || !navigator.userAgent.includes("Macintosh"));
 
 const rowOf = (area: HTMLTextAreaElement) => Number.parseFloat(getComputedStyle(area).lineHeight) || 24;
 

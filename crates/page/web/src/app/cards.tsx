@@ -3,10 +3,11 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ActiveConversation, Member } from "../types";
+import { Confirm, ConfirmButton } from "./confirm";
 import { sinceOf } from "./crowd";
 import { Face } from "./line";
 import { linkTo } from "./links";
-import { Settle } from "./settle";
+import { ReleaseName } from "./release-name";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
 
@@ -23,6 +24,8 @@ interface PersonProps extends CardProps {
   nick: string;
   /** What is known of him if he is in the room. */
   person: Member | undefined;
+  /** The ID of the room in which the card was opened. */
+  room: string;
   /** My rank in this room; null: it is not known, so offer everything. */
   rank: ActiveConversation["role"];
   now: number;
@@ -37,7 +40,7 @@ export const doer = (close: () => void, command: (text: string) => void) => (tex
 
 /** Somebody. */
 export function PersonCard(props: PersonProps) {
-  const { beside, onClose, command, talk, account, nick, person, rank, now, write } = props;
+  const { beside, onClose, command, talk, account, nick, person, room, rank, now, write } = props;
   // Asks whether the cluster is mine.
   useEffect(() => talk.act({ account: "load_account" }), [talk]);
   const does = doer(onClose, command);
@@ -55,47 +58,63 @@ export function PersonCard(props: PersonProps) {
       </header>
       <div class="menu">
         <button onClick={write}>
-          Write to <bdi>{nick}</bdi>
+          Message <bdi>{nick}</bdi>
         </button>
         {person && (
           <button onClick={does(`/ignore ${nick}`)}>
-            Hear nothing of <bdi>{nick}</bdi>
+            Block <bdi>{nick}</bdi>
           </button>
         )}
       </div>
       {rank !== "member" && person && person.role !== "founder" && (
-        <More name="As an op of this room">
-          <button onClick={does(person.role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
-            {person.role === "moderator" ? "No longer op" : "Make op"}
-          </button>
-          <button onClick={does(`/quiet ${nick}`)}>Let him read only</button>
-          <button onClick={does(`/unquiet ${nick}`)}>Let him write again</button>
-          <button class="warm" onClick={does(`/kick ${nick}`)}>
-            Put out of this room
-          </button>
-          <button class="warm" onClick={does(`/ban ${nick} 1d`)}>
-            Put out for a day
-          </button>
-          <button class="warm" onClick={does(`/ban ${nick}`)}>
-            Put out for good
-          </button>
-        </More>
+        <Moderation {...{ talk, room, person, does }} />
       )}
       {isGone && talk.affairs().is_owner && (
-        <More name="As the owner of the cluster">
-          <Settle
-            talk={talk}
-            does="Free his name"
-            affair={() => ({ release_name: account })}
-            onDone={onClose}
-          >
-            <p>
-              Anybody can be called <bdi>{nick}</bdi> then. For guests who do not come back.
-            </p>
-          </Settle>
+        <More name="Owner actions">
+          <ReleaseName talk={talk} account={account} nick={nick} onDone={onClose} />
         </More>
       )}
     </Sheet>
+  );
+}
+
+interface ModerationProps extends Pick<PersonProps, "talk" | "room"> {
+  person: Member;
+  does: (text: string) => () => void;
+}
+
+/** What a moderator can do about a member of the room. */
+function Moderation({ person: { nick, role }, does }: ModerationProps) {
+  return (
+    <More name="Moderate">
+      <button onClick={does(role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
+        {role === "moderator" ? "Remove moderator role" : "Make moderator"}
+      </button>
+      <button onClick={does(`/quiet ${nick}`)}>Make read-only</button>
+      <button onClick={does(`/unquiet ${nick}`)}>Allow posting again</button>
+      <hr />
+      <ConfirmButton
+        title={`Remove ${nick} from this room?`}
+        action="Remove from room"
+        onConfirm={does(`/kick ${nick}`)}
+      >
+        They can rejoin a public room. To return to a private room, they need a new invitation.
+      </ConfirmButton>
+      <ConfirmButton
+        title={`Ban ${nick} for a day?`}
+        action="Ban for a day"
+        onConfirm={does(`/ban ${nick} 1d`)}
+      >
+        They are removed from this room and can't rejoin for 24 hours.
+      </ConfirmButton>
+      <ConfirmButton
+        title={`Ban ${nick} permanently?`}
+        action="Ban permanently"
+        onConfirm={does(`/ban ${nick}`)}
+      >
+        They are removed from this room and can't rejoin unless a moderator lifts the ban with /unban.
+      </ConfirmButton>
+    </More>
   );
 }
 
@@ -149,7 +168,7 @@ export function RoomCard(props: RoomProps) {
       <h2>
         <bdi>{front.name}</bdi>
       </h2>
-      {front.is_private && <p>Only those who are let in can read here.</p>}
+      {front.is_private && <p>This room is private. Only its members can read it.</p>}
       {isRoom && (
         <form
           onSubmit={(event) => {
@@ -174,10 +193,16 @@ export function RoomCard(props: RoomProps) {
         {isRoom && <button onClick={does("/pins")}>Pinned lines</button>}
         {isOp && <button onClick={invite}>Invite people</button>}
         {isRoom && !isOp && !front.is_private && <CopyLink room={front.name} />}
-        <button onClick={mute}>{isMuted ? "Let it call me again" : "Mute it"}</button>
-        <button class="warm" onClick={leave}>
-          {isRoom ? "Leave this room" : "Take off my list"}
-        </button>
+        <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
+        {front.is_private ? (
+          <ConfirmButton title={`Leave ${front.name}?`} action="Leave room" onConfirm={leave}>
+            This room is private. You may need a new invitation to rejoin it or read its messages.
+          </ConfirmButton>
+        ) : (
+          <button class="warm" onClick={leave}>
+            {isRoom ? "Leave room" : "Close conversation"}
+          </button>
+        )}
       </div>
       {isOp && <Keeping {...{ front, rules, command, does }} />}
     </Sheet>
@@ -191,14 +216,12 @@ interface KeepingProps extends Pick<RoomProps, "front" | "rules" | "command"> {
 /** Settings of the room, for its ops. */
 function Keeping({ front, rules, command, does }: KeepingProps) {
   const [name, setName] = useState(front.name);
-  const [isSure, setSure] = useState(false);
   // The servers tell the settings at most once a second. Until then a switch stays as it was turned.
   const [turned, setTurned] = useState<string[]>([]);
   useEffect(() => setTurned([]), [rules.join()]);
   const [isOpening, setOpening] = useState(false);
   const isOn = (rule: string) => rules.includes(rule) !== turned.includes(rule);
   const turn = (rule: string, to: string) => {
-    setOpening(false);
     setTurned(turned.includes(rule) ? turned.filter((one) => one !== rule) : [...turned, rule]);
     command(`/room ${to}`);
   };
@@ -206,22 +229,24 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
     <Switch name={title} isOn={isOn(on)} turn={() => turn(on, isOn(on) ? off : on)} />
   );
   return (
-    <More name="Look after this room">
+    <More name="Room settings">
       <Switch
-        name="Only who is invited comes in"
+        name="Private room"
         isOn={isOn("invited")}
-        turn={() => (isOn("invited") ? setOpening(!isOpening) : turn("invited", "invited"))}
+        turn={() => (isOn("invited") ? setOpening(true) : turn("invited", "invited"))}
       />
       {isOpening && (
-        <>
-          <p role="status">Then everybody can read what was said here before, too.</p>
-          <button class="warm" onClick={() => turn("invited", "open")}>
-            Open it all the same
-          </button>
-        </>
+        <Confirm
+          title={`Make ${front.name} public?`}
+          action="Make public"
+          onConfirm={() => turn("invited", "open")}
+          onClose={() => setOpening(false)}
+        >
+          Everyone in this chat will be able to read it, including all earlier messages.
+        </Confirm>
       )}
       {rule("Hidden from the list of rooms", "hidden", "listed")}
-      {rule("Only ops write", "ops", "all")}
+      {rule("Only moderators can post", "ops", "all")}
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -235,9 +260,13 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
         {name.trim() && name !== front.name && <button class="strong">Rename it</button>}
       </form>
       {front.role !== "moderator" && (
-        <button class="warm" onClick={isSure ? does(`/delete ${front.name}`) : () => setSure(true)}>
-          {isSure ? "Yes, delete it with all that was said" : "Delete this room"}
-        </button>
+        <ConfirmButton
+          title={`Delete ${front.name}?`}
+          action="Delete room"
+          onConfirm={does(`/delete ${front.name}`)}
+        >
+          The room and all its messages are deleted for everyone. This can't be undone.
+        </ConfirmButton>
       )}
     </More>
   );

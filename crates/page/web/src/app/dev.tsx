@@ -3,10 +3,12 @@
 import "./app.css";
 import { render } from "preact";
 import { App } from "./app";
+import { guardComposition } from "./composition";
 import { Enter } from "./enter";
 import { FakeSession, line } from "./fake";
 import { linkOf } from "./links";
 
+guardComposition();
 const asked = new URLSearchParams(location.search);
 const ship = new FakeSession({
   history: Number(asked.get("history") ?? 0),

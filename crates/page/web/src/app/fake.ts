@@ -298,7 +298,7 @@ export class FakeSession implements Talk {
     Object.assign(this.#affairs, {
       is_owner: true,
       devices: devices(this.me),
-      people: crew(),
+      users: crew(),
       rooms: decks(),
     });
     this.rank = "founder";

@@ -1,32 +1,25 @@
 // The conversation in front, and what it is about. If there is no room for the lists beside it, the ways to them.
 
-import type { ActiveConversation } from "../types";
+import type { ActiveConversation, ConversationSummary } from "../types";
+import { Icon } from "./icon";
 import { Closed } from "./list";
-import { countOf } from "./news";
+import { allCalls, countOf } from "./news";
 
 interface Props {
   front: ActiveConversation;
   isMuted: boolean;
-  /** How many lines call in other conversations. */
-  calls: number;
+  list: ConversationSummary[];
   openList: () => void;
   openCrowd: () => void;
   openRoom: (beside: Element) => void;
   pins: () => void;
 }
 
-export function Head({ front, isMuted, calls, openList, openCrowd, openRoom, pins }: Props) {
+export function Head({ front, isMuted, list, openList, openCrowd, openRoom, pins }: Props) {
   const isRoom = "room" in front.id;
   return (
     <header class="head">
-      <button
-        class="to-list"
-        onClick={openList}
-        aria-label={calls ? `Rooms and people, ${countOf(calls)} calls` : "Rooms and people"}
-      >
-        <Lines />
-        {calls > 0 && <b class="call">{countOf(calls)}</b>}
-      </button>
+      <ListButton list={list} onClick={openList} />
       <h1>
         <bdi>{front.name}</bdi>
       </h1>
@@ -61,10 +54,17 @@ export function Head({ front, isMuted, calls, openList, openCrowd, openRoom, pin
   );
 }
 
-function Lines() {
+/** Opens the sidebar on a phone. Its badge counts mentions, or else shows a dot for anything new. */
+function ListButton({ list, onClick }: { list: ConversationSummary[]; onClick: () => void }) {
+  const mentions = allCalls(list);
+  const news = [
+    mentions > 0 && `${countOf(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
+    list.some((entry) => entry.unread > 0) && "unread messages",
+  ].find(Boolean);
   return (
-    <svg viewBox="0 0 20 20" aria-hidden="true">
-      <path d="M3 5.5h14M3 10h14M3 14.5h9" />
-    </svg>
+    <button class="to-list" onClick={onClick} aria-label={`Rooms and people${news ? `, ${news}` : ""}`}>
+      <Icon name="menu" />
+      {mentions > 0 ? <b class="call">{countOf(mentions)}</b> : news && <i class="dot" />}
+    </button>
   );
 }

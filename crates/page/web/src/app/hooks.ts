@@ -2,7 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ConnectionState } from "../types";
-import { type Do, doOf } from "./keys";
+import { type Do, doOf, shortcutKey } from "./keys";
 
 /** Whether a media query holds. */
 export function useMedia(query: string): boolean {
@@ -24,8 +24,8 @@ export function useKeys(carryOut: (what: Do) => void): void {
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       // While Alt is held, the list shows its numbers.
-      document.body.classList.toggle("has-alt", event.type === "keydown" && event.key === "Alt");
-      if (event.type === "keyup" || event.defaultPrevented || event.isComposing) return;
+      document.body.classList.toggle("has-alt", event.type === "keydown" && event.key === shortcutKey());
+      if (event.type === "keyup" || event.defaultPrevented) return;
       if (document.querySelector("dialog[open]")) return;
       const field = event.target instanceof HTMLTextAreaElement ? event.target : null;
       const what = doOf(event, { isText: field !== null, isEmpty: !field?.value });

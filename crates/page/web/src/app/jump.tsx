@@ -26,7 +26,6 @@ export function Jump({ list, act, onClose }: Props) {
     if (found) act(actOf(found));
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    if (event.isComposing) return;
     const isControl = event.ctrlKey || event.metaKey;
     const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, Tab: event.shiftKey ? -1 : 1 };
     const by = steps[event.key];

@@ -2,6 +2,7 @@
 
 import { Component } from "preact";
 import type { TimelineEntry, Author } from "../types";
+import { ConfirmButton } from "./confirm";
 import { hueOf } from "./hue";
 import { own } from "./own";
 import { isSame } from "./same";
@@ -150,7 +151,15 @@ function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry;
         <bdi>{why}</bdi>
       </span>
       <button onClick={() => deeds.again(id)}>say again</button>
-      <button onClick={() => deeds.drop(id)}>take away</button>
+      <ConfirmButton
+        title="Discard this message?"
+        action="Discard"
+        label="discard…"
+        look=""
+        onConfirm={() => deeds.drop(id)}
+      >
+        Its text is removed from this device, so you can't send it again.
+      </ConfirmButton>
     </span>
   );
 }

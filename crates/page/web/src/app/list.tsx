@@ -1,6 +1,8 @@
 // The list: rooms, then people, each with its number of new lines.
 
 import type { ConversationId, ConversationSummary, Snapshot } from "../types";
+import { Icon } from "./icon";
+import { labelOf } from "./keys";
 import { Face } from "./line";
 import { Mark } from "./mark";
 import { countOf } from "./news";
@@ -11,13 +13,13 @@ interface Props {
   screen: Snapshot;
   go: (conv: ConversationId) => void;
   jump: () => void;
-  /** Makes a private room. */
-  group: () => void;
+  browse: () => void;
+  invite: () => void;
   /** Opens what concerns oneself. */
   me: (beside: Element) => void;
 }
 
-export function List({ screen, go, jump, group, me }: Props) {
+export function List({ screen, go, jump, browse, invite, me }: Props) {
   const { conversations: list, servers } = screen;
   const front = list.find((entry) => entry.is_active);
   const rover = useRover(
@@ -25,19 +27,25 @@ export function List({ screen, go, jump, group, me }: Props) {
     front && keyOf(front.id),
   );
   const mine = servers.find((server) => server.is_current);
-  const part = (heading: string, entries: ConversationSummary[]) =>
-    entries.length > 0 && (
-      <section>
-        <h2 id={`list-${heading}`}>{heading}</h2>
-        <ul aria-labelledby={`list-${heading}`}>
-          {entries.map((entry) => (
-            <li key={keyOf(entry.id)}>
-              <Row entry={entry} nth={list.indexOf(entry) + 1} go={go} row={rover.row(keyOf(entry.id))} />
-            </li>
-          ))}
-        </ul>
-      </section>
-    );
+  const part = (kind: "room" | "person", heading: string, action: string, onAction: () => void) => (
+    <section>
+      <h2 id={`list-${kind}`}>{heading}</h2>
+      <ul aria-labelledby={`list-${kind}`}>
+        {list.map(
+          (entry, at) =>
+            kind in entry.id && (
+              <li key={keyOf(entry.id)}>
+                <Row entry={entry} nth={at + 1} go={go} row={rover.row(keyOf(entry.id))} />
+              </li>
+            ),
+        )}
+      </ul>
+      <button class="action" onClick={onAction} aria-haspopup="dialog">
+        <Icon name="plus" />
+        {action}
+      </button>
+    </section>
+  );
   return (
     <nav class="list" aria-label="Rooms and people">
       <header>
@@ -45,23 +53,12 @@ export function List({ screen, go, jump, group, me }: Props) {
         <b>chatty</b>
         {mine && <small>{mine.name}</small>}
       </header>
-      <div class="ways">
-        <button class="jump" onClick={jump}>
-          Jump to… <kbd>{isMac() ? "⌘ K" : "Ctrl K"}</kbd>
-        </button>
-        <button onClick={group} aria-label="A private group" title="A private group">
-          +
-        </button>
-      </div>
+      <button class="jump" onClick={jump}>
+        Jump to… <kbd>{labelOf("Ctrl K")}</kbd>
+      </button>
       <div class="rooms" onKeyDown={rover.onKeyDown}>
-        {part(
-          "Rooms",
-          list.filter((entry) => "room" in entry.id),
-        )}
-        {part(
-          "People",
-          list.filter((entry) => "person" in entry.id),
-        )}
+        {part("room", "Rooms", "Browse or create", browse)}
+        {part("person", "Direct messages", "Invite people", invite)}
       </div>
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
         <Face nick={screen.me} />
@@ -97,13 +94,13 @@ function Row({ entry, nth, go, row }: RowProps) {
       <bdi>{entry.name}</bdi>
       {entry.is_private && <Closed />}
       {entry.has_draft && !entry.is_active && (
-        <span class="draft" title="Half said">
+        <span class="draft" title="Draft">
           <span aria-hidden="true">…</span>
-          <span class="unseen">half said</span>
+          <span class="unseen">draft</span>
         </span>
       )}
       {calls > 0 ? (
-        <Count lines={calls} what={calls === 1 ? "call" : "calls"} kind="call" />
+        <Count lines={calls} what={calls === 1 ? "mention" : "mentions"} kind="call" />
       ) : (
         unread > 0 && <Count lines={unread} what="unread" kind="quiet" />
       )}
@@ -123,11 +120,9 @@ function Count({ lines, what, kind }: { lines: number; what: string; kind: strin
 /** The sign of a room for those who are let in. */
 export function Closed() {
   return (
-    <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="by invitation">
-      <title>by invitation</title>
+    <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="private">
+      <title>private</title>
       <path d="M5 7V5a3 3 0 0 1 6 0v2M3.5 7h9v6.5h-9z" />
     </svg>
   );
 }
-
-export const isMac = () => /Mac|iPhone|iPad/.test(navigator.userAgent);

@@ -4,7 +4,7 @@
 import { Component, createRef } from "preact";
 import type { ActiveConversation, TimelineEntry } from "../types";
 import { type Deeds, LineRow } from "./line";
-import type { Pane } from "./pane";
+import type { Mark, Pane } from "./pane";
 import { rowsOf } from "./rows";
 import { isSame } from "./same";
 import { type Talk, keyOf } from "./talk";
@@ -27,12 +27,6 @@ interface Props {
   talk: Talk;
   deeds: Deeds;
   redraw: () => void;
-}
-
-/** Where a line stood on the screen. */
-interface Mark {
-  id: number;
-  top: number;
 }
 
 interface State {
@@ -105,12 +99,15 @@ export class Log extends Component<Props, State> {
   }
 
   override componentDidUpdate(before: Props, _: unknown, mark: Mark | null) {
+    const { pane } = this.props;
     if (keyOf(before.front.id) !== keyOf(this.props.front.id)) {
-      this.#isAtEnd = true;
-      this.#isPlaced = false;
+      pane.savePosition(keyOf(before.front.id), this.#isAtEnd ? null : mark);
+      mark = pane.savedPosition;
+      this.#isAtEnd = mark === null;
+      this.#isPlaced = mark !== null;
       this.#shown = 0;
     }
-    if (this.props.pane.hasFoundNew()) this.#isPlaced = false;
+    if (pane.hasFoundNew()) this.#isPlaced = false;
     if (before.front !== this.props.front) this.#settle(mark);
   }
 

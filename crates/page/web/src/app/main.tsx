@@ -6,6 +6,7 @@ import { keep_page } from "../offline";
 import { type Coming, Session } from "../session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
+import { guardComposition } from "./composition";
 import { Enter } from "./enter";
 import { areGuestsOut } from "./guests";
 import { type Link, letsIn, linkOf } from "./links";
@@ -90,7 +91,7 @@ async function door(why = ""): Promise<void> {
 /** Where the address leads. The link is taken out of it, so that no secret stays there. */
 function takeLink(): Link | null {
   const link = linkOf(location.hash);
-  history.replaceState(null, "", location.pathname);
+  history.replaceState(history.state, "", location.pathname);
   return link;
 }
 
@@ -127,6 +128,7 @@ function fail(error: unknown): void {
   render(<p class="waiting">This page cannot start: {why}</p>, document.body);
 }
 
+guardComposition();
 keep_page();
 if (own.name) open().catch(fail);
 else void door();

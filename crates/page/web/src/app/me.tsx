@@ -57,7 +57,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         <Switch
           isOn={isTold}
           isOff={!canNotify()}
-          name="Notify me when somebody calls"
+          name="Notify me of mentions and direct messages"
           turn={() => {
             own.isQuiet = isTold;
             if (isTold) setTold(false);

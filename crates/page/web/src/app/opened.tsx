@@ -24,6 +24,8 @@ export type Open =
   /** The lists, if there is no room for them beside the conversation. */
   | "list"
   | "crowd"
+  /** The list of conversations, reached by Back. */
+  | "home"
   | { what: "account"; wish?: Wish }
   | { what: "me"; beside: DOMRect }
   | { what: "room"; beside: DOMRect }
@@ -54,9 +56,9 @@ export function Opened(props: Props) {
   if (open === "owner")
     return <OwnerSheet {...{ talk, now, onClose }} invite={() => setOpen("invite_all")} />;
   if (open === "invite_all") return <InviteSheet {...{ talk, onClose }} into={null} />;
-  if (open === "list") {
+  if (open === "list" || open === "home") {
     return (
-      <Sheet name="Rooms and people" look="drawer" onClose={onClose}>
+      <Sheet name="Rooms and people" look="drawer" isHome={open === "home"} onClose={onClose}>
         {list}
       </Sheet>
     );
@@ -115,6 +117,7 @@ export function Opened(props: Props) {
       account={account}
       nick={person?.nick ?? open.nick}
       person={person}
+      room={front.id.room}
       rank={front.role}
       now={now}
       // By the account, since somebody else may have the name by now.

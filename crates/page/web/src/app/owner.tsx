@@ -3,6 +3,8 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AccountAction, RoomSummary, UserSummary } from "../types";
+import { ConfirmButton } from "./confirm";
+import { ReleaseName } from "./release-name";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
@@ -27,13 +29,12 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
   }, [talk]);
   const { users: people, rooms, status: outcome } = talk.affairs();
   const fits = (name: string) => name.toLowerCase().includes(letters.trim().toLowerCase());
-  const settle = (affair: AccountAction) => () => talk.act({ account: affair });
   const found =
     part === "People"
       ? people
           .filter((one) => fits(one.nick))
           .sort((a, b) => a.nick.localeCompare(b.nick))
-          .map((one) => <Somebody key={one.account} one={one} now={now} settle={settle} />)
+          .map((one) => <Somebody key={one.account} one={one} now={now} talk={talk} />)
       : rooms
           .filter((one) => fits(one.name))
           .sort((a, b) => a.name.localeCompare(b.name))
@@ -90,15 +91,16 @@ function Row({ name, note, children }: { name: string; note: string; children: C
 interface SomebodyProps {
   one: UserSummary;
   now: number;
-  settle: (affair: AccountAction) => () => void;
+  talk: Talk;
 }
 
-function Somebody({ one, now, settle }: SomebodyProps) {
+function Somebody({ one, now, talk }: SomebodyProps) {
+  const settle = (affair: AccountAction) => () => talk.act({ account: affair });
   const { account, nick, role: rank, presence: state, suspended } = one;
   const since = state !== "online" && "offline" in state ? state.offline.since_ms : 0;
   const notes = [
-    rank === "founder" ? "owner" : rank === "moderator" ? "invites people" : "",
-    suspended === null ? "" : "shut out",
+    rank === "founder" ? "owner" : rank === "moderator" ? "can invite" : "",
+    suspended === null ? "" : "suspended",
     one.is_registered ? "" : "guest",
     state === "online" ? "here" : since ? `away for ${lasting(Math.max(now - since, 0))}` : "away",
   ];
@@ -106,28 +108,37 @@ function Somebody({ one, now, settle }: SomebodyProps) {
     <Row name={nick} note={notes.filter(Boolean).join(", ")}>
       {suspended !== null && <p>{suspended}</p>}
       {rank === "founder" ? (
-        <p>Yours. It can be given to somebody else here.</p>
+        <p>You own this chat. To transfer it, choose another person.</p>
       ) : suspended !== null ? (
-        <button onClick={settle({ unsuspend: account })}>Let him come again</button>
+        <button onClick={settle({ unsuspend: account })}>Lift suspension</button>
       ) : (
         <>
           <button
             onClick={settle({ set_cluster_role: [account, rank === "moderator" ? "member" : "moderator"] })}
           >
-            {rank === "moderator" ? "No longer let him invite people" : "Let him invite people, too"}
+            {rank === "moderator" ? "Disallow inviting" : "Allow inviting"}
           </button>
-          <button class="warm" onClick={settle({ suspend: [account, ""] })}>
-            Shut him out of the cluster
-          </button>
-          <button class="warm" onClick={settle({ set_cluster_role: [account, "founder"] })}>
-            Give him the cluster
-          </button>
+          <ConfirmButton
+            title={`Suspend ${nick}?`}
+            action="Suspend"
+            onConfirm={settle({ suspend: [account, ""] })}
+          >
+            They are disconnected and can't use this chat until you lift the suspension.
+          </ConfirmButton>
         </>
       )}
-      {!one.is_registered && state !== "online" && (
-        <button class="warm" onClick={settle({ release_name: account })}>
-          Free his name
-        </button>
+      {!one.is_registered && state !== "online" && <ReleaseName {...{ talk, account, nick }} />}
+      {rank !== "founder" && suspended === null && (
+        <>
+          <hr />
+          <ConfirmButton
+            title={`Transfer ownership to ${nick}?`}
+            action="Transfer ownership"
+            onConfirm={settle({ set_cluster_role: [account, "founder"] })}
+          >
+            They become the owner of this chat, and you stop being its owner. You can't undo this here.
+          </ConfirmButton>
+        </>
       )}
     </Row>
   );
@@ -145,7 +156,7 @@ function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; 
       ) : (
         <Settle
           talk={talk}
-          does="Make him op"
+          does="Make moderator"
           affair={() => {
             const account = people.find((person) => person.nick === nick.trim())?.account;
             return account === undefined ? null : { appoint_moderator: [one.id, account] };

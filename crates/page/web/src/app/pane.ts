@@ -14,6 +14,12 @@ export const MOST = 200;
 /** Whether a line has a place among all others. Lines on their way have none yet. */
 const isPlaced = (line: TimelineEntry) => line.delivery !== "sending";
 
+/** Where a message stood on the screen. */
+export interface Mark {
+  id: number;
+  top: number;
+}
+
 export class Pane {
   #talk: Talk;
   #conv = "";
@@ -26,6 +32,8 @@ export class Pane {
   /** The conversation whose first new line is being looked for. */
   #seeksIn: string | null = null;
   #hasFound = false;
+  /** The scroll position of each conversation that the user left while scrolled up. */
+  #positions = new Map<string, Mark>();
 
   constructor(talk: Talk) {
     this.#talk = talk;
@@ -44,10 +52,14 @@ export class Pane {
     const isGone = this.#upto !== null && screen.active?.entries.at(-1)?.id !== this.#upto;
     const firstNew = conv === this.#seeksIn ? (screen.active?.first_unread ?? null) : null;
     if (firstNew !== null) {
+      this.#hasFound = true;
       this.#goTo(firstNew);
       screen = this.#ask();
-    } else if (conv !== this.#conv || isGone) {
+    } else if (conv !== this.#conv) {
       this.#conv = conv;
+      this.#restore();
+      screen = this.#ask();
+    } else if (isGone) {
       this.newest();
       screen = this.#ask();
     } else if (this.#upto === null && anchor !== null) {
@@ -114,6 +126,18 @@ export class Pane {
     return hasFound;
   }
 
+  /** Notes where the user left a conversation. `null` means at its end. */
+  savePosition(conversation: string, mark: Mark | null): void {
+    if (mark) this.#positions.set(conversation, mark);
+    else this.#positions.delete(conversation);
+  }
+
+  /** Where the user last left the active conversation, if that message is still loaded. */
+  get savedPosition(): Mark | null {
+    const mark = this.#positions.get(this.#conv);
+    return mark && this.#has(mark.id) ? mark : null;
+  }
+
   /** Back to the newest lines. */
   newest(): void {
     this.#seeksIn = null;
@@ -122,11 +146,20 @@ export class Pane {
     this.#count = FIRST;
   }
 
-  /** Puts the first new line into the middle of the window. */
-  #goTo(firstNew: number): void {
+  /** Moves the window to the saved position, or else to the newest messages. */
+  #restore(): void {
+    const mark = this.#positions.get(this.#conv);
+    if (mark) {
+      this.#goTo(mark.id);
+      this.#ask();
+    }
+    if (!this.savedPosition) this.newest();
+  }
+
+  /** Puts a message into the middle of the window. */
+  #goTo(id: number): void {
     this.#seeksIn = null;
-    this.#hasFound = true;
-    this.#upto = firstNew;
+    this.#upto = id;
     this.#below = [];
     this.#count = STEP;
     this.#ask();

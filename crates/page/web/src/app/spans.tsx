@@ -21,9 +21,10 @@ function Piece({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
   if ("code" in span) return <code>{span.code}</code>;
   if ("highlight" in span) return <mark>{span.highlight}</mark>;
   if ("mention" in span) return <b class={hueOf(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
-  if (!isSafe(span.link)) return <>{span.link}</>;
+  const url = /^www\./i.test(span.link) ? `https://${span.link}` : span.link;
+  if (!isSafe(url)) return <>{span.link}</>;
   return (
-    <a href={span.link} target="_blank" rel="noopener noreferrer">
+    <a href={url} target="_blank" rel="noopener noreferrer">
       {span.link}
     </a>
   );

@@ -59,7 +59,7 @@ test("lines are read out that come, and not all those of a conversation that ope
 test("the list is one stop of the Tab key, and the arrows walk in it", async () => {
   const page = await chatty.open();
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
-  await page.getByRole("button", { name: "A private group" }).focus();
+  await page.getByRole("button", { name: "Jump to" }).focus();
   await page.keyboard.press("Tab");
   await page.keyboard.press("ArrowDown");
   await page.keyboard.press("ArrowDown");
@@ -67,8 +67,10 @@ test("the list is one stop of the Tab key, and the arrows walk in it", async () 
   await hear(page, "soup!");
   await drawn(page);
   expect(await focused()).toContain("watch-plan");
-  await page.keyboard.press("Tab");
-  expect(await focused()).toBe("bbosun about me");
+  for (const next of ["Browse or create", "Invite people", "bbosun about me"]) {
+    await page.keyboard.press("Tab");
+    expect(await focused()).toBe(next);
+  }
 });
 
 test("what opens gives the focus back", async () => {
@@ -99,9 +101,9 @@ test("a phone that is held sideways does not zoom into the box", async () => {
 test("all that unfolds in a card at the foot of the page can be clicked", async () => {
   const page = await chatty.open("/?scene=owner", { viewport: { width: 1280, height: 600 } });
   await page.getByRole("button", { name: /^mate/ }).last().click();
-  await page.getByText("As an op of this room").click();
+  await page.getByText("Moderate").click();
   await drawn(page);
-  const last = await page.getByRole("button", { name: "Put out for good" }).boundingBox();
+  const last = await page.getByRole("button", { name: "Ban permanently" }).boundingBox();
   expect((last?.y ?? 600) + (last?.height ?? 0)).toBeLessThan(600);
 });
 
@@ -128,8 +130,8 @@ test("where the door is higher than the window, one scrolls to the way in", asyn
 
 test("on a phone the list is behind a button with the count of calls", async () => {
   const page = await chatty.open("/", PHONE);
-  await page.getByRole("button", { name: "Rooms and people, 3 calls" }).tap();
-  await page.getByRole("button", { name: /^watch-plan, 2 calls|^watch-plan/ }).tap();
+  await page.getByRole("button", { name: "Rooms and people, 3 mentions" }).tap();
+  await page.getByRole("button", { name: /^watch-plan, 2 mentions|^watch-plan/ }).tap();
   await drawn(page);
   expect(await heading(page)).toBe("watch-plan");
   expect(await page.locator("dialog").count()).toBe(0);
@@ -143,9 +145,10 @@ test.each([
   ["the entrance where no guests come in", "/?scene=shut", ""],
   ["a device that was taken back", "/?scene=locked", ""],
   ["jumping", "/", "Control+k"],
-  ["a group", "/", "A private group"],
-  ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Look after this room"],
-  ["somebody", "/?scene=owner", "cook > As an op of this room"],
+  ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
+  ["a group", "/", "Browse or create"],
+  ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
+  ["somebody", "/?scene=owner", "cook > Moderate"],
   ["an account", "/?scene=owner", "bosun about me > My account > Change the password"],
   ["the cluster", "/?scene=owner", "bosun about me > The people and rooms here > stowaway"],
 ])("axe finds nothing wrong with %s, light or dark", async (_, path, way) => {

@@ -33,3 +33,11 @@ test("dialogs that were closed by their button don't make Back need more steps",
   await page.evaluate(() => history.back());
   await page.waitForURL("about:blank");
 });
+
+test("a long label doesn't push its switch out of the dialog", async () => {
+  const page = await chatty.open();
+  await page.getByRole("button", { name: "bosun about me" }).click();
+  const notify = page.getByRole("switch", { name: "Notify me" });
+  expect(await notify.evaluate((row) => row.scrollWidth - row.clientWidth)).toBe(0);
+  expect(await page.locator("dialog .inside").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(0);
+});

@@ -59,19 +59,20 @@ test("whoever opens a room hears before that its old lines are open then, too", 
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: /^watch-plan/ }).click();
   await page.getByRole("button", { name: "About watch-plan" }).click();
-  await page.getByText("Look after this room").click();
-  await page.getByRole("switch", { name: "Only who is invited comes in" }).click();
-  await page.getByText("Then everybody can read what was said here before, too.").waitFor();
+  await page.getByText("Room settings").click();
+  await page.getByRole("switch", { name: "Private room" }).click();
+  await page.getByText("including all earlier messages").waitFor();
   expect(await acts(page)).not.toContainEqual({ run_command: "/room open" });
-  await page.getByRole("button", { name: "Open it all the same" }).click();
+  await page.getByRole("button", { name: "Make public" }).click();
   expect(await acts(page)).toContainEqual({ run_command: "/room open" });
 });
 
 test("the owner frees the name of somebody who is gone", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: /^mate/ }).last().click();
-  await page.getByText("As the owner of the cluster").click();
-  await page.getByRole("button", { name: "Free his name" }).click();
+  await page.getByText("Owner actions").click();
+  await page.getByRole("button", { name: "Release name…" }).click();
+  await page.getByRole("button", { name: "Release name", exact: true }).click();
   await page.locator("dialog").waitFor({ state: "detached" });
   expect(await acts(page)).toContainEqual({ account: { release_name: "account-mate" } });
 });
@@ -81,17 +82,18 @@ test("among all people, too, the owner frees the names of guests who are away, a
   await page.getByRole("button", { name: "bosun about me" }).click();
   await page.getByRole("button", { name: "The people and rooms here" }).click();
   const free = (nick: string) =>
-    page.locator("dialog details", { hasText: nick }).locator("button", { hasText: "Free his name" });
+    page.locator("dialog details", { hasText: nick }).locator("button", { hasText: "Release name" });
   expect([await free("cook").count(), await free("radio").count()]).toEqual([0, 0]);
   await page.locator("dialog summary", { hasText: "skipper" }).click();
   await free("skipper").click();
+  await page.getByRole("button", { name: "Release name", exact: true }).click();
   expect(await acts(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
 test("whoever makes a link is told for how many people it is, whatever he typed", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: "About deck" }).click();
-  await page.getByRole("button", { name: "Invite people" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Invite people" }).click();
   await page.getByLabel("For how many people?").fill("ten");
   await page.keyboard.press("Enter");
   await page.getByText("one person in all").waitFor();
@@ -100,7 +102,7 @@ test("whoever makes a link is told for how many people it is, whatever he typed"
 
 test("a private group is made of those who are clicked and those who are typed", async () => {
   const page = await chatty.open();
-  await page.getByRole("button", { name: "A private group" }).click();
+  await page.getByRole("button", { name: "Browse or create" }).click();
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
   await page.getByLabel("Others, by name").fill("ann, @bob");
   await page.keyboard.press("Enter");
@@ -110,7 +112,7 @@ test("a private group is made of those who are clicked and those who are typed",
 test("one writes to whom one clicked, whoever has his name by then", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^mate/ }).last().click();
-  await page.getByRole("button", { name: "Write to mate" }).click();
+  await page.getByRole("button", { name: "Message mate" }).click();
   await drawn(page);
   expect(await acts(page)).toContainEqual({ open: { person: "account-mate" } });
   expect(await heading(page)).toBe("mate");

@@ -1,0 +1,43 @@
+// Actions that can't be undone ask first.
+
+import { expect, test } from "vitest";
+import type { Action } from "../../types";
+import { acts, site } from "./kit";
+
+const chatty = await site();
+
+const PEOPLE = "bosun about me > The people and rooms here";
+
+test.each<[string, string, Action]>([
+  ["Transfer ownership", `${PEOPLE} > cook`, { account: { set_cluster_role: ["account-cook", "founder"] } }],
+  ["Suspend", `${PEOPLE} > cook`, { account: { suspend: ["account-cook", ""] } }],
+  ["Release name", `${PEOPLE} > skipper`, { account: { release_name: "account-skipper" } }],
+  ["Remove from room", "cook > Moderate", { run_command: "/kick cook" }],
+  ["Ban for a day", "cook > Moderate", { run_command: "/ban cook 1d" }],
+  ["Ban permanently", "cook > Moderate", { run_command: "/ban cook" }],
+  ["Delete room", "About deck > Room settings", { run_command: "/delete deck" }],
+  ["Leave room", "watch-plan > About watch-plan", { leave: { room: "room-watch-plan" } }],
+])("%s happens only after a confirmation", async (name, path, action) => {
+  const page = await chatty.open("/?scene=owner");
+  for (const step of path.split(" > ")) {
+    const summary = page.locator("summary", { hasText: step });
+    await page.getByRole("button", { name: step }).or(summary).last().click();
+  }
+  const ask = page.getByRole("button", { name: `${name}…` });
+  await ask.click();
+  // Cancel has the focus.
+  await page.keyboard.press("Enter");
+  expect(await acts(page)).not.toContainEqual(action);
+  await ask.click();
+  await page.getByRole("alertdialog").getByRole("button", { name }).click();
+  expect(await acts(page)).toContainEqual(action);
+});
+
+test("an unsent message is discarded only after a confirmation", async () => {
+  const page = await chatty.open("/?scene=trouble");
+  const message = page.getByText("Drop the anchor.");
+  await page.getByRole("button", { name: "discard…" }).first().click();
+  expect(await message.count()).toBe(1);
+  await page.getByRole("alertdialog").getByRole("button", { name: "Discard" }).click();
+  await message.waitFor({ state: "detached" });
+});

@@ -1,0 +1,70 @@
+// Finding, joining and creating rooms, and moving between them.
+
+import { expect, test } from "vitest";
+import { drawn, heading, hear, log, PHONE, site } from "./kit";
+
+const chatty = await site();
+
+test("on a phone the list's button shows unread messages and new rooms", async () => {
+  const page = await chatty.open("/", PHONE);
+  const badge = async () => {
+    await drawn(page);
+    const button = page.locator(".to-list");
+    return [await button.getAttribute("aria-label"), await button.locator(".dot").isVisible()];
+  };
+  await page.evaluate(() => {
+    for (const { id } of window.ship.show({ count: 0, last: null }).conversations)
+      Object.assign(window.ship.place(id) ?? {}, { unread: 0, calls: 0 });
+    window.ship.changed();
+  });
+  expect(await badge()).toEqual(["Rooms and people", false]);
+  await hear(page, "soup!", { room: "room-engine-room" });
+  expect(await badge()).toEqual(["Rooms and people, unread messages", true]);
+});
+
+test("on a phone Back leads from a conversation to the list, and from there out of the app", async () => {
+  const page = await chatty.open("/", PHONE);
+  for (const name of ["galley", "deck"]) {
+    await page.goBack();
+    await page.getByRole("dialog", { name: "Rooms and people" }).getByRole("button", { name }).tap();
+    await drawn(page);
+    expect(await heading(page)).toBe(name);
+  }
+  await page.goBack();
+  await page.getByRole("dialog").waitFor();
+  await page.goBack();
+  expect(page.url()).toBe("about:blank");
+});
+
+test("a room keeps its scroll position while another one is open", async () => {
+  const page = await chatty.open("/?history=400&delay=0");
+  const position = () =>
+    log(page).evaluate((log) => {
+      const { top } = log.getBoundingClientRect();
+      const lines = [...log.querySelectorAll("[data-line]")];
+      const line = lines.find((line) => line.getBoundingClientRect().bottom > top);
+      return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
+    });
+  const leaveAndReturn = async () => {
+    for (const name of [/^galley/, /^deck/]) {
+      await page.getByRole("button", { name }).click();
+      await hear(page, "soup!");
+      await drawn(page);
+    }
+  };
+  // Further back than the messages that a room opens with.
+  for (let step = 0; step < 8; step++) {
+    await log(page).evaluate((log) => log.scrollBy(0, -700));
+    await drawn(page);
+  }
+  const before = await position();
+  await leaveAndReturn();
+  const after = await position();
+  expect(after.text).toBe(before.text);
+  expect(Math.abs(after.top - before.top)).toBeLessThanOrEqual(1);
+
+  await page.keyboard.press("Escape");
+  await drawn(page);
+  await leaveAndReturn();
+  expect(await page.getByRole("button", { name: /more below/ }).count()).toBe(0);
+});
