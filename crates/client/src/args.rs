@@ -243,6 +243,13 @@ pub enum Command {
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
         people: u32,
     },
+    /// List or revoke invitations: your own, and those to rooms that you moderate. The owner sees all.
+    Invitations(crate::invitations::Options),
+    /// Show the chat's name, or set it if you are the owner.
+    ChatName {
+        /// The new name, which the web app and invitations show. An empty one removes it.
+        name: Option<String>,
+    },
     /// Come in by a link that somebody made with `invite`.
     Accept {
         /// The link. Better leave it out, and paste it when you are asked: others on this machine can see arguments.

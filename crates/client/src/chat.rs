@@ -3,6 +3,7 @@
 pub(crate) mod account;
 pub mod accounts;
 mod begin;
+mod invitations;
 mod look;
 mod moderation;
 mod names;

@@ -1,18 +1,16 @@
-//! `own`, `accept` and `invite`: links that let people do something. They are read from standard input, so that their
+//! `own` and `accept`: links that let people do something. They are read from standard input, so that their
 //! secrets stand in no list of processes and in no history of a shell.
 
 use std::io::{self, BufRead, IsTerminal as _, Read as _};
 
 use chatty_client::cluster::unbroken;
 use chatty_client::{Cluster, safe};
-use chatty_core::types::link::{Purpose, link, parts};
+use chatty_core::types::link::{Purpose, parts};
 use chatty_core::types::secret::Secret;
-use serde::Serialize;
 
 use crate::Trouble;
 use crate::args::{Answers, Args, Command};
-use crate::clock::in_days;
-use crate::commands::{Run, room_there};
+use crate::commands::Run;
 use crate::objects::DoneObject;
 use crate::out;
 
@@ -60,7 +58,8 @@ pub fn given(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     Ok(Some((named.unwrap_or(linked), secret)))
 }
 
-fn pasted() -> Result<String, Trouble> {
+/// Reads a link from standard input.
+pub fn pasted() -> Result<String, Trouble> {
     let input = io::stdin();
     let has_person = input.is_terminal();
     let ask = |what| {
@@ -153,48 +152,10 @@ pub async fn accept(run: &Run, secret: Secret) -> Result<(), Trouble> {
     Ok(())
 }
 
-/// An invitation that was made.
-#[derive(Serialize)]
-struct InvitationObject<'a> {
-    #[serde(rename = "type")]
-    kind: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    room: Option<&'a str>,
-    people: u32,
-    days: u32,
-    links: Vec<&'a str>,
-}
-
-pub async fn invite(
-    run: &Run,
-    room: Option<&str>,
-    (days, people): (u32, u32),
-) -> Result<(), Trouble> {
-    let chat = run.connect(Answers::Anywhere).await?;
-    let room = match room {
-        Some(room) => Some(room_there(chat, room).await?),
-        None => None,
-    };
-    let room = room.as_deref();
-    let until_ms = in_days(chat, days).await?;
-    let made = chat.invite(room, until_ms, people).await?;
-    let mut links = made.links;
-    if links.is_empty() {
-        links.push(link(&run.cluster.url(), Purpose::Join, &made.secret));
-    }
-    let links: Vec<&str> = links.iter().map(Secret::reveal).collect();
-    let object = InvitationObject { kind: "invitation", room, people, days, links };
-    run.out.put(&object, |_| object.links.join("\n"))?;
-    out::note(&format!(
-        "good for {} and {}: for the program, `chatty accept` and paste it",
-        out::count(people.into(), "person", "people"),
-        out::count(days.into(), "day", "days")
-    ));
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
+    use chatty_core::types::link::link;
+
     use super::*;
 
     #[test]

@@ -5,6 +5,7 @@ mod args;
 mod bench;
 mod clock;
 mod commands;
+mod invitations;
 mod lines;
 mod link;
 mod moderation;
@@ -151,8 +152,10 @@ async fn carry_out(run: &Run, secret: Secret) -> Result<(), Trouble> {
         Some(Command::Own { .. }) => link::own(run, secret).await,
         Some(Command::Accept { .. }) => link::accept(run, secret).await,
         Some(Command::Invite { room, days, people }) => {
-            link::invite(run, room.as_deref(), (*days, *people)).await
+            invitations::invite(run, room.as_deref(), *days, *people).await
         }
+        Some(Command::Invitations(options)) => invitations::run(run, options).await,
+        Some(Command::ChatName { name }) => invitations::chat_name(run, name.as_deref()).await,
         Some(Command::People { rooms: true }) => owner::rooms(run).await,
         Some(Command::People { rooms: false }) => owner::people(run).await,
         Some(Command::Suspend { whom, end: true, .. }) => owner::readmit(run, whom).await,

@@ -144,6 +144,10 @@ mod chosen {
         InvitationsUncounted = "invitations-uncounted",
         /// Uses of an invitation count only at the server where it was used.
         UsesCountedApart = "uses-counted-apart",
+        /// A revoked invitation still admits people.
+        RevocationIgnored = "revocation-ignored",
+        /// An invitation works again when its creator regains the permission to invite.
+        EndedLinksRevive = "ended-links-revive",
         /// Whoever is suspended stays, and comes again.
         SuspendedStays = "suspended-stays",
         /// A change that was made is made once more when it is asked for again.

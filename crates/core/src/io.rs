@@ -95,8 +95,11 @@ pub enum Input {
     /// From when until when the server's certificate is good, unix milliseconds: its end is told in
     /// the status, and a server that is alone holds its clock to it.
     Certificate(u64, u64),
-    /// How people reach the cluster: its `chatty://…/#…`, and the addresses of its pages. Links begin with these.
+    /// How programs reach the cluster: its `chatty://…/#…`. Links begin with this.
     Places(Vec<String>),
+    /// The address of each server's web app, as far as the configuration says, in its order. Given before the first
+    /// link is up.
+    WebAddresses(Vec<(Slot, Option<String>)>),
     /// Where programs reach this server over TCP, but for its usual port and 443, which they try unasked: host:port.
     /// Told before the first link is up.
     OverTcp(Vec<String>),

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 use crate::chat::Chat;
 use crate::chat::features::SINCE;
+use crate::chat::features::invite::LinkPreview;
 use crate::config::Config;
 use crate::io::{Input, Output, Peer, Severity};
 use crate::node::Node;
@@ -21,6 +22,7 @@ use crate::node::health::Care;
 use crate::store::{Committed, Loaded, Rows};
 use crate::types::id::{LinkId, PersistToken, ReadToken, Slot};
 use crate::types::rng::Rng;
+use crate::types::secret::Secret;
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, WORDS_MAX, Words};
@@ -75,6 +77,7 @@ impl Replica {
             Input::SessionUp(session) => chat.on_session_up(node, now, session),
             Input::Came(session, came) => chat.on_came(node, session, came),
             Input::Places(places) => chat.places = places,
+            Input::WebAddresses(addresses) => chat.listeners.configure_web(addresses),
             Input::OverTcp(addresses) => chat.listeners.set(&node.config.me.slot, addresses),
             Input::Request(session, request) => chat.on_request(node, now, session, request),
             Input::SessionDown(session) => chat.on_session_down(node, now, session),
@@ -300,6 +303,16 @@ impl Replica {
     /// Who owns the cluster: the name he goes by.
     pub fn owner(&self) -> Option<String> {
         self.chat.owner()
+    }
+
+    /// The address that links for browsers use, if any server has a web app.
+    pub fn web_address(&self) -> Option<&str> {
+        self.chat.listeners.main_web_address()
+    }
+
+    /// What the holder of a link is shown before using it.
+    pub fn preview_link(&self, now: Now, secret: &Secret) -> LinkPreview {
+        LinkPreview::of(&self.chat, &self.node.config, self.node.clock.told_ms(now), secret)
     }
 
     /// Panics if a rule is broken; the simulator calls it after every step.

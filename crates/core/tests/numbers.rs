@@ -63,6 +63,10 @@ const ASKED: Numbers = &[
     ("names::FindRoom", 27),
     ("free::FreeName", 28),
     ("topic::TopicLine", 29),
+    ("invite::ListInvitations", 30),
+    ("invite::RevokeInvitations", 31),
+    ("chat_name::SetChatName", 32),
+    ("chat_name::GetChatInfo", 33),
 ];
 
 /// What is told.
@@ -79,6 +83,8 @@ const TOLD: Numbers = &[
     ("census::PeopleOfClusterAre", 10),
     ("refused::RefusedFor", 11),
     ("over_tcp::OverTcp", 12),
+    ("chat_name::ChatInfo", 13),
+    ("invite::InvitationList", 14),
 ];
 
 /// What is kept on disks.
@@ -96,6 +102,9 @@ const KEPT: Numbers = &[
     ("USED", 12),
     ("SUSPENDED", 13),
     ("READ", 14),
+    ("REVOKED", 15),
+    ("REVOKED_BEFORE", 16),
+    ("CHAT_NAME", 17),
 ];
 
 /// What stands under `ROOM` of these. Servers in use would not obey another one, and nothing would keep them out: what

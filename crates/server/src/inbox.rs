@@ -9,11 +9,13 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use chatty_core::chat::features::invite::LinkPreview;
 use chatty_core::id::{LinkId, ServerId, SessionId};
 use chatty_core::io::{Came, Input, Peer};
 use chatty_core::replica::Drain;
 use chatty_core::session::ServerState;
 use chatty_core::store::SlotHolder;
+use chatty_core::types::secret::Secret;
 use chatty_core::vector::Vector;
 use chatty_core::wire::frame::Class;
 use chatty_net::link::LinkStreams;
@@ -80,6 +82,10 @@ pub(crate) enum Ask {
     State(oneshot::Sender<ServerState>),
     /// Who owns the cluster.
     Owner(oneshot::Sender<Option<String>>),
+    /// The address that links for browsers use.
+    WebAddress(oneshot::Sender<Option<String>>),
+    /// The state of the link with this secret.
+    PreviewLink(Secret, oneshot::Sender<LinkPreview>),
 }
 
 /// What a server has on disk at one moment.

@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use chatty_core::id::ClusterId;
 use chatty_core::session::ServerAddr;
 use chatty_core::token::TokenKey;
-use chatty_core::types::link::{Pass, Purpose, link};
+use chatty_core::types::link::{Pass, Purpose, link, parts};
 use chatty_core::types::secret::Secret;
 use chatty_net::Fingerprint;
 use rustls::pki_types::CertificateDer;
@@ -25,11 +25,11 @@ pub(crate) fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
     format!("chatty://{}/#{authority}", addresses.join(","))
 }
 
-/// Makes such links, for a cluster that people reach in these ways.
+/// Makes such links, for one cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Ownership {
-    /// Its URL, and then the address of a page if it has one.
-    pub(crate) places: Vec<String>,
+    /// Its URL.
+    pub(crate) url: Option<String>,
     pub(crate) cluster: ClusterId,
     pub(crate) key: TokenKey,
 }
@@ -39,12 +39,7 @@ impl Ownership {
     pub(crate) fn of(config: &Config, proof: &Proof) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
         let url = authority.map(|authority| url(&config.servers, Fingerprint::of(&authority)));
-        let page = config.web.pages.first().filter(|_| !config.web.listen.is_empty());
-        Self {
-            places: url.into_iter().chain(page.cloned()).collect(),
-            cluster: proof.identity.cluster,
-            key: proof.token_key.clone(),
-        }
+        Self { url, cluster: proof.identity.cluster, key: proof.token_key.clone() }
     }
 
     /// A new link, good once and for a day.
@@ -53,30 +48,38 @@ impl Ownership {
     /// See [`NoRandomness`].
     pub(crate) fn link(&self) -> Result<Secret, NoRandomness> {
         let pass = Pass { made_ms: unix_ms(SystemTime::now()), number: random::bits64()? };
-        let place = self.places.first().map_or("", String::as_str);
+        let place = self.url.as_deref().unwrap_or_default();
         Ok(link(place, Purpose::Own, &pass.seal(&self.key, self.cluster)))
     }
 }
 
-/// What a person is told with a link.
-pub(crate) fn told(link: &Secret) -> String {
+/// What a person is told with a link, for a cluster whose web app has that address.
+pub(crate) fn told(link: &Secret, web_address: Option<&str>) -> String {
+    let how = match web_address.and_then(|address| for_browsers(link, address)) {
+        Some(web) => format!("open it in a browser:\n  {}\nOr type", web.reveal()),
+        None => "type".to_owned(),
+    };
     format!(
-        "Whoever opens this link first owns the cluster. Within a day, type `chatty own` and paste it:\n  {}\n",
+        "Whoever opens this link first owns the cluster. Within a day, {how} `chatty own` and paste this:\n  {}\n",
         link.reveal()
     )
 }
 
+/// The same link at the address of a web app.
+pub(crate) fn for_browsers(for_programs: &Secret, web_address: &str) -> Option<Secret> {
+    let (_, purpose, secret) = parts(for_programs.reveal())?;
+    Some(link(web_address, purpose, &secret))
+}
+
 #[cfg(test)]
 mod tests {
-    use chatty_core::types::link::parts;
-
     use super::*;
 
     #[test]
     fn a_link_leads_to_the_cluster_and_holds_a_pass_that_is_good_there() {
         let place = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
         let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
-        let links = Ownership { places: vec![place.clone()], cluster, key: key.clone() };
+        let links = Ownership { url: Some(place.clone()), cluster, key: key.clone() };
         let (first, second) = (links.link().unwrap(), links.link().unwrap());
         assert_ne!(first, second);
         let (there, purpose, secret) = parts(first.reveal()).unwrap();

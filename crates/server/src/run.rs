@@ -194,6 +194,7 @@ impl Running {
         let (doors, inbox) = inbox();
         let over_tcp = config.web.over_tcp(config.listen, config.address());
         doors.tell(Event::Input(Input::OverTcp(over_tcp)));
+        doors.tell(Event::Input(Input::WebAddresses(config.web_addresses().collect())));
         let links = Links::new(identity.server, &members);
         let greeter = Greeter {
             me: identity,
@@ -213,7 +214,7 @@ impl Running {
         let places = config.limits.sessions;
         let sessions = Sessions::new(doors.clone(), places, config.address_sessions, config.guests);
         let ownership = Ownership::of(&config, &proof);
-        doors.tell(Event::Input(Input::Places(ownership.places.clone())));
+        doors.tell(Event::Input(Input::Places(ownership.url.iter().cloned().collect())));
         let page = web::Door::new(&config, &proof, sessions.clone(), doors.clone());
         let reader = store.reader();
         let pulse = Pulse::default();

@@ -5,7 +5,7 @@ use chatty_core::chat::features::census::{
     PeopleOfCluster, PeopleOfClusterAre, Place, Resident, TOLD_MAX,
 };
 use chatty_core::chat::features::free::FreeName;
-use chatty_core::chat::features::invite::{InvitationIs, Invite, UseInvitation};
+use chatty_core::chat::features::invite::{InvitationIs, UseInvitation};
 use chatty_core::chat::features::owner::Own;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::client::{Answer, Ask, Failure};
@@ -39,12 +39,8 @@ impl Chat {
         until_ms: u64,
         people: u32,
     ) -> Result<InvitationIs, Failure> {
-        let room = match room {
-            Some(room) => Some(self.room_id(room).await?),
-            None => None,
-        };
-        let told = self.ask_told(Invite { room, until_ms, people }).await?;
-        told.into_iter().next_back().ok_or_else(confused)
+        let created = self.create_invitation(room, until_ms, people).await?;
+        Ok(InvitationIs { secret: created.secret, links: created.links })
     }
 
     /// Uses an invitation. Returns the room that it leads to, if it leads to one. Without an account, begin with

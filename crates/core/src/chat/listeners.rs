@@ -1,4 +1,4 @@
-//! Where each server listens for programs over TCP.
+//! Where each server listens for programs over TCP, and where its web app is.
 //!
 //! A server knows its own addresses by its configuration, and tells them to each server that it links with.
 
@@ -7,19 +7,27 @@ use std::collections::BTreeMap;
 use super::features::over_tcp::OverTcp;
 use crate::config::Members;
 use crate::types::id::{AccountId, RoomId, Slot};
+use crate::types::link::main_web_address;
 use crate::wire::frame::Word;
 use crate::wire::session::ServerAddr;
 
-/// The number of this [`Word`], which is of no account and no room. Its bytes are the addresses of its sender.
+/// The number of this [`Word`], which is of no account and no room. Its bytes are the addresses of its sender,
+/// and from version 4 on also the address of its web app.
 pub(crate) const WORD: u16 = 5;
 /// The most addresses of one server that are told.
 const ADDRESSES_MAX: usize = 4;
 /// The most bytes that an address may have: those of the longest name, and a port.
 const ADDRESS_BYTES_MAX: usize = 260;
+/// The most bytes in the address of a web app.
+const WEB_ADDRESS_BYTES_MAX: usize = "https://".len() + ADDRESS_BYTES_MAX;
 
 /// See the module. Only servers of the configuration are in it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(crate) struct Listeners(BTreeMap<Slot, Vec<String>>);
+pub(crate) struct Listeners {
+    tcp: BTreeMap<Slot, Vec<String>>,
+    /// Each server's web app, in the order of the configuration: as configured here, until that server reports it.
+    web: Vec<(Slot, Option<String>)>,
+}
 
 impl Listeners {
     /// A server listens there, and nowhere else.
@@ -27,22 +35,51 @@ impl Listeners {
         addresses.retain(|address| address.len() <= ADDRESS_BYTES_MAX);
         addresses.truncate(ADDRESSES_MAX);
         if addresses.is_empty() {
-            self.0.remove(server);
+            self.tcp.remove(server);
         } else {
-            self.0.insert(server.clone(), addresses);
+            self.tcp.insert(server.clone(), addresses);
         }
+    }
+
+    /// Sets the web addresses that this server's configuration names.
+    pub(crate) fn configure_web(&mut self, addresses: Vec<(Slot, Option<String>)>) {
+        self.web = addresses;
+    }
+
+    /// The address of one server's web app.
+    pub(crate) fn web_address(&self, server: &Slot) -> Option<&str> {
+        self.web.iter().find(|(slot, _)| slot == server)?.1.as_deref()
+    }
+
+    /// See [`main_web_address`].
+    pub(crate) fn main_web_address(&self) -> Option<&str> {
+        main_web_address(self.web.iter().filter_map(|(_, address)| address.as_deref()))
     }
 
     /// What a new link is to be told of this server, if there is something.
     pub(crate) fn word(&self, me: &Slot) -> Option<Word> {
-        let what = crate::types::written(self.0.get(me)?);
+        if self.web.is_empty() && !self.tcp.contains_key(me) {
+            return None;
+        }
+        let tcp = self.tcp.get(me).map_or(&[][..], Vec::as_slice);
+        let what = crate::types::written(&(tcp, self.web_address(me)));
         Some(Word { account: AccountId::new(0), room: RoomId::new(0), number: WORD, what })
+    }
+
+    /// Takes in the [`Self::word`] of another server.
+    pub(crate) fn receive(&mut self, server: &Slot, word: &Word) {
+        let Ok((tcp, rest)) = postcard::take_from_bytes(&word.what) else { return };
+        self.set(server, tcp);
+        let entry = self.web.iter_mut().find(|(slot, _)| slot == server);
+        if let (Some((_, known)), Ok(web)) = (entry, postcard::from_bytes::<Option<String>>(rest)) {
+            *known = web.filter(|address| address.len() <= WEB_ADDRESS_BYTES_MAX);
+        }
     }
 
     /// What clients are to be told, if there is something.
     pub(crate) fn told(&self, members: &Members) -> Option<OverTcp> {
         let known = |server: &ServerAddr| {
-            self.0.get(&server.name).map(|addresses| (server.addr.clone(), addresses.clone()))
+            self.tcp.get(&server.name).map(|addresses| (server.addr.clone(), addresses.clone()))
         };
         let servers: BTreeMap<_, _> = members.all.iter().filter_map(known).collect();
         (!servers.is_empty()).then_some(OverTcp { servers })

@@ -29,11 +29,7 @@ impl Chat {
                     self.addresses.hear(word.account, seen);
                 }
             }
-            listeners::WORD => {
-                if let Ok(addresses) = postcard::from_bytes(&word.what) {
-                    self.listeners.set(slot, addresses);
-                }
-            }
+            listeners::WORD => self.listeners.receive(slot, &word),
             _ => {
                 // Of a newer server.
             }

@@ -40,6 +40,14 @@ pub fn link(place: &str, purpose: Purpose, secret: &Secret) -> Secret {
     Secret::new(format!("{place}{mark}{}/{}", purpose.word(), secret.reveal()))
 }
 
+/// The address that links for browsers use, out of those of all servers in the order of the configuration.
+///
+/// Browsers keep a separate account for each address, so every server must choose the same one. That is the first HTTPS
+/// address, or else the first one: without TLS, only browsers on the server's own machine are served.
+pub fn main_web_address<'a>(addresses: impl Iterator<Item = &'a str>) -> Option<&'a str> {
+    addresses.min_by_key(|address| !address.starts_with("https://"))
+}
+
 /// Takes a link apart: where it leads, what it is for, and its secret. `None` of what is no such link.
 pub fn parts(link: &str) -> Option<(&str, Purpose, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;

@@ -3,10 +3,11 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
+use chatty_core::id::Slot;
 pub use chatty_core::io::Guests;
 
-use super::ConfigError;
 use super::keys::{Place, Section};
+use super::{Config, ConfigError};
 
 /// The keys of the section.
 const KEYS: [&str; 6] = ["listen", "address", "certificate", "key", "trusted_proxies", "guests"];
@@ -26,6 +27,8 @@ pub struct Web {
     pub guests: Guests,
     /// The pages of all servers as far as they are known, each once and this server's first.
     pub pages: Vec<String>,
+    /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
+    pub addresses: Vec<Option<String>>,
 }
 
 impl Web {
@@ -45,6 +48,14 @@ impl Web {
         };
         let is_news = |at: &String| *at != known && *at != format!("{host}:443");
         self.listen.iter().filter_map(reached).filter(is_news).collect()
+    }
+}
+
+impl Config {
+    /// Each server with the address of its web app, if it is known to have one.
+    pub(crate) fn web_addresses(&self) -> impl Iterator<Item = (Slot, Option<String>)> {
+        let names = self.servers.iter().map(|server| server.name.clone());
+        names.zip(self.web.addresses.clone())
     }
 }
 
@@ -105,6 +116,9 @@ pub(super) fn web(
     let guests = guests(&mut given, if is_out { Guests::Refused } else { Guests::Welcome })?;
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
+    let served = own_page.clone().filter(|_| !listen.is_empty());
+    let address_of = |server: &Listed| if server.is_me { served.clone() } else { page_of(server) };
+    let addresses = listed.iter().map(address_of).collect();
     let mut pages: Vec<String> = Vec::new();
     let others = listed.iter().filter(|server| !server.is_me);
     for page in own_page.into_iter().chain(others.filter_map(page_of)) {
@@ -112,7 +126,7 @@ pub(super) fn web(
             pages.push(page);
         }
     }
-    Ok(Web { listen, address, certificate, trusted_proxies, guests, pages })
+    Ok(Web { listen, address, certificate, trusted_proxies, guests, pages, addresses })
 }
 
 /// The files of a certificate that browsers trust, if they are named.

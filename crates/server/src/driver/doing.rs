@@ -23,6 +23,7 @@ pub(super) fn doing_input(input: &Input) -> Doing {
         | Input::Resume
         | Input::Certificate(..)
         | Input::Places(_)
+        | Input::WebAddresses(_)
         | Input::OverTcp(_)
         | Input::Stop => Doing::Operator,
     }

@@ -403,6 +403,12 @@ impl Driver {
             })),
             Ask::State(answer) => drop(answer.send(self.replica.state())),
             Ask::Owner(answer) => drop(answer.send(self.replica.owner())),
+            Ask::WebAddress(answer) => {
+                drop(answer.send(self.replica.web_address().map(str::to_owned)));
+            }
+            Ask::PreviewLink(secret, answer) => {
+                drop(answer.send(self.replica.preview_link(self.clock.now(), &secret)));
+            }
         }
     }
 

@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
 use chatty_core::session::ServerAddr;
+use chatty_core::types::link::main_web_address;
 use chatty_net::CredentialsError;
 use chatty_net::pki::{Authority, Fingerprint, Identity, PkiError};
 
@@ -164,6 +165,16 @@ impl Cluster {
         })
     }
 
+    /// The address that links for browsers use, according to the servers' configurations in this folder.
+    fn web_address(&self) -> Option<String> {
+        let own_address = |server: &ServerAddr| {
+            let config = crate::config::load(&self.layout.server(&server.name).config()).ok()?;
+            config.web_addresses().find(|(name, _)| *name == server.name)?.1
+        };
+        let addresses: Vec<String> = self.servers.iter().filter_map(own_address).collect();
+        main_web_address(addresses.iter().map(String::as_str)).map(str::to_owned)
+    }
+
     /// Tells a person, once, how to own a new cluster: by a link that makes whoever opens it first its owner. If this
     /// is cut short, or nobody reads it, the next call tells it. Says nothing if the cluster's token key is not here.
     pub(crate) fn tell_owner_link(&self, person: &mut impl Write) {
@@ -173,9 +184,9 @@ impl Cluster {
         }
         let text = files::read(&self.layout.token_key()).unwrap_or_default();
         let Some((_, key)) = parse_token_key(&text) else { return };
-        let made = Ownership { places: vec![self.url()], cluster: self.id, key }.link();
+        let made = Ownership { url: Some(self.url()), cluster: self.id, key }.link();
         let Ok(link) = made else { return };
-        if write!(person, "\n{}", owner_link::told(&link)).is_ok() {
+        if write!(person, "\n{}", owner_link::told(&link, self.web_address().as_deref())).is_ok() {
             // If it stays, the next call tells another link, which does no harm.
             let _ = files::remove(&untold);
         }

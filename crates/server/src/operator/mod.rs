@@ -17,7 +17,7 @@ use crate::certificate::Renewer;
 use crate::control::{Command, Reply, Socket};
 use crate::gateway::web;
 use crate::inbox::{Ask, Doors, Event};
-use crate::owner_link::Ownership;
+use crate::owner_link::{self, Ownership};
 use crate::reread::reread;
 use crate::store::FjallReader;
 
@@ -118,7 +118,15 @@ async fn send_owner_link(link: &mut Link, door: &Door) -> std::io::Result<()> {
         link.say(&Reply::Progress(what)).await?;
     }
     let reply = match door.ownership.link() {
-        Ok(link) => Reply::Done(link.reveal().to_owned()),
+        Ok(made) => {
+            let address = ask(&door.doors, Ask::WebAddress).await.flatten();
+            if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))
+            {
+                let how = format!("Open this link in a browser: {}", web.reveal());
+                link.say(&Reply::Progress(how)).await?;
+            }
+            Reply::Done(made.reveal().to_owned())
+        }
         Err(error) => Reply::Error(error.to_string()),
     };
     tracing::info!("a link for a new owner of the cluster was made");

@@ -15,7 +15,7 @@ use crate::types::id::{AccountId, RoomId};
 
 /// The number of all changes of a room itself, each under what it is about.
 pub(crate) const KEPT: u16 = ROOM;
-const DOOR: u128 = 1;
+pub(super) const DOOR: u128 = 1;
 const LISTING: u128 = 2;
 const WRITERS: u128 = 3;
 // 4 and 5 are its names, and that it was deleted: see `names.rs`.

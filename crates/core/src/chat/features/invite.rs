@@ -6,16 +6,24 @@
 //! Somebody who is put out of a room may have a link into it for several people. So a link older than that does not
 //! bring him back; and if he was banned, it brings in no new account from his address. A link also stops working once
 //! its maker may no longer invite people there, so nobody who is put out leaves a door open behind him.
+//!
+//! - `validity.rs`: when an invitation is revoked or has ended
+//! - `list.rs`, `revoke.rs`: who can list and revoke which
+//! - `preview.rs`: what a link shows before it is used
+
+mod list;
+mod preview;
+mod revoke;
+mod validity;
 
 use serde::{Deserialize, Serialize};
 
 use super::kept::{INVITATION, USED};
 use super::let_in::{let_in, was_let_in};
 use super::owner::office;
-use super::suspend::suspension;
-use super::{After, Ask, Effect, Feature, Refusal, Tell, Text, Turn, cost};
+use super::{After, Ask, Effect, Feature, Listed, Refusal, Tell, Text, Turn, cost};
 use crate::bugs::bug;
-use crate::chat::access::{self, Deed};
+use crate::chat::access::Deed;
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::{Merge, Rank};
@@ -24,7 +32,13 @@ use crate::types::link::{Purpose, SECRET_BYTES_MAX};
 use crate::types::secret::Secret;
 use crate::types::time::Key;
 use crate::types::token::TokenKey;
-use crate::wire::session::{Asked, Item, Request, Why};
+use crate::wire::session::{Asked, Fact, Item, Request, Why};
+
+pub use list::{InvitationId, InvitationInfo, InvitationList, LISTED_MAX, ListInvitations};
+pub use preview::LinkPreview;
+pub use revoke::RevokeInvitations;
+use validity::Stored;
+pub(crate) use validity::Validator;
 
 /// The number of its uses.
 pub(crate) const USES: u16 = USED;
@@ -73,6 +87,32 @@ pub struct InvitationIs {
     pub links: Vec<Secret>,
 }
 
+/// The same fact as [`InvitationIs`], with the fields that servers append from version 4 on.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CreatedInvitation {
+    /// Its secret.
+    pub secret: Secret,
+    /// The link for programs, then the one for browsers if any server has a web app.
+    pub links: Vec<Secret>,
+    /// Its entry in the list of invitations. Older servers send none.
+    pub info: Option<InvitationInfo>,
+    /// The link to the answering server's own web app, if that is not in `links`.
+    pub local_link: Option<Secret>,
+}
+
+impl Listed for CreatedInvitation {
+    const UNDER: u16 = InvitationIs::UNDER;
+}
+
+impl Tell for CreatedInvitation {
+    fn read(fact: &Fact) -> Option<Self> {
+        let InvitationIs { secret, links } = InvitationIs::read(fact)?;
+        let from_older_server = Self { secret, links, info: None, local_link: None };
+        Some(postcard::from_bytes(&fact.what).unwrap_or(from_older_server))
+    }
+}
+
 impl Feature for Invite {
     const EFFECT: Effect = Effect::Changes;
 }
@@ -114,29 +154,6 @@ impl Invitation {
     pub(crate) fn find(rooms: &Rooms, id: u128, away: &[Slot]) -> Result<Self, Refusal> {
         let kept = rooms.feature(INVITATION, RoomId::cluster(), id);
         kept.and_then(|(value, _)| postcard::from_bytes(value).ok()).ok_or_else(|| unknown(away))
-    }
-
-    /// Whether who made it may still let such people in.
-    pub(crate) fn check_maker(
-        &self,
-        rooms: &Rooms,
-        now_ms: u64,
-        id: u128,
-        whom: LetsIn,
-    ) -> Result<(), Refusal> {
-        let invites = |maker| {
-            let needs_office = self.room.is_none() || whom == LetsIn::Anybody;
-            let may_there = |room| access::may(rooms, now_ms, maker, room, Deed::LetIn).is_ok();
-            suspension(rooms, now_ms, maker).is_none()
-                && (!needs_office || office(rooms, maker) >= Rank::Op)
-                && self.room.is_none_or(may_there)
-        };
-        let kept = rooms.feature(INVITATION, RoomId::cluster(), id);
-        if kept.is_some_and(|(_, maker)| invites(maker)) {
-            return Ok(());
-        }
-        let why = "this invitation is not good any more; ask for a new one";
-        Err((Why::BadLink, why.into()))
     }
 
     /// Whether one more person may use it, after this many.
@@ -225,12 +242,12 @@ impl Invite {
 /// Whether there is room for one more.
 fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
     let (mut all, mut own, mut good) = (0, 0, 0);
-    for (_, value, by) in turn.rooms().features(INVITATION, RoomId::cluster()) {
+    for stored in Stored::all(turn.rooms()) {
         all += 1;
-        if by == turn.account() {
+        if stored.creator == turn.account() {
             own += 1;
-            let kept = postcard::from_bytes::<Invitation>(value);
-            good += usize::from(kept.is_ok_and(|kept| kept.until_ms > turn.clock_ms()));
+            let is_expired = stored.terms.until_ms <= turn.clock_ms();
+            good += usize::from(!is_expired && !stored.is_revoked(turn.rooms()));
         }
     }
     let why = if good >= EACH_MAX {
@@ -260,25 +277,35 @@ impl Ask for Invite {
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         self.check(turn.clock_ms())?;
         let lets_in = self.lets_in(turn)?;
-        let entries = turn.rooms().features(INVITATION, RoomId::cluster()).count();
-        if !turn.pay_list(entries) {
+        if !list::pay_scan(turn) {
             return Ok(());
         }
         check_kept(turn, lets_in)?;
         let Self { room, until_ms, people } = *self;
-        let (secret, kept) = (turn.new_secret(), Invitation { room, until_ms, people, lets_in });
-        let id = id(&secret, turn.token_key())?;
-        turn.change(INVITATION, RoomId::cluster(), id, Merge::Last, &kept)?;
-        self.answer_again(turn)
+        let terms = Invitation { room, until_ms, people, lets_in };
+        let id = id(&turn.new_secret(), turn.token_key())?;
+        turn.change(INVITATION, RoomId::cluster(), id, Merge::Last, &terms)?;
+        // The register is not on disk yet. It will be newer than everything that is.
+        let stored = Stored { id, terms, creator: turn.account(), created: Key::MAX };
+        answer_with_links(turn, Some(stored));
+        Ok(())
     }
 
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
-        let secret = turn.new_secret();
-        let links = turn.links(Purpose::Join, &secret);
-        turn.answer(Item::Fact(InvitationIs { secret, links }.fact()));
-        turn.done();
+        let id = id(&turn.new_secret(), turn.token_key())?;
+        answer_with_links(turn, Stored::find(turn.rooms(), id));
         Ok(())
     }
+}
+
+fn answer_with_links(turn: &mut Turn<'_>, stored: Option<Stored>) {
+    let validator = Validator::new(turn.rooms(), turn.clock_ms());
+    let info = stored.map(|stored| InvitationInfo::of(turn, &validator, &stored));
+    let secret = turn.new_secret();
+    let links = turn.links(Purpose::Join, &secret);
+    let local_link = turn.local_link(Purpose::Join, &secret).filter(|link| !links.contains(link));
+    turn.answer(Item::Fact(CreatedInvitation { secret, links, info, local_link }.fact()));
+    turn.done();
 }
 
 /// Whether somebody was never let into the room: the link with which he came into the cluster still does that, once.
@@ -343,7 +370,7 @@ impl Ask for UseInvitation {
         let is_new_there = |room| was_never_there(turn.rooms(), room, account);
         let is_for_him = is_first || invitation.room.is_some_and(is_new_there);
         if is_for_him {
-            invitation.check_maker(turn.rooms(), turn.clock_ms(), id, LetsIn::Accounts)?;
+            Validator::new(turn.rooms(), turn.clock_ms()).check(id, LetsIn::Accounts)?;
         }
         if let Some((room, _)) = room {
             check_not_banned(turn, id, room)?;

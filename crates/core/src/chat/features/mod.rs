@@ -20,6 +20,7 @@ pub mod appoint;
 pub mod away;
 pub mod ban;
 pub mod census;
+pub mod chat_name;
 pub mod devices;
 pub mod doors;
 pub mod free;
@@ -183,6 +184,10 @@ features! {
     27 => names::FindRoom,
     28 => free::FreeName,
     29 => topic::TopicLine,
+    30 => invite::ListInvitations,
+    31 => invite::RevokeInvitations,
+    32 => chat_name::SetChatName,
+    33 => chat_name::GetChatInfo,
 }
 
 macro_rules! told {
@@ -208,6 +213,8 @@ told! {
     10 => census::PeopleOfClusterAre,
     11 => refused::RefusedFor,
     12 => over_tcp::OverTcp,
+    13 => chat_name::ChatInfo,
+    14 => invite::InvitationList,
 }
 
 macro_rules! kept {
@@ -250,6 +257,9 @@ kept! {
     USED = 12 since 3 => invite::used,
     SUSPENDED = 13 since 3 => suspend::changed,
     READ = 14 since 3,
+    REVOKED = 15 since 4,
+    REVOKED_BEFORE = 16 since 4,
+    CHAT_NAME = 17 since 4 => chat_name::changed,
 }
 
 macro_rules! follow_up {
@@ -293,7 +303,11 @@ pub(crate) fn sight(chat: &Chat, room: RoomId) -> Vec<Fact> {
 /// What whoever follows an account sees of it besides its conversations. A feature that shows something more has a line
 /// here, and its `changed` calls [`After::changed_for_own_devices`].
 pub(crate) fn own_sight(chat: &Chat, account: AccountId) -> Vec<Fact> {
-    vec![settings::Settings::of(&chat.rooms, account).fact()]
+    let mut sight = vec![settings::Settings::of(&chat.rooms, account).fact()];
+    if owner::owner(&chat.rooms).is_some() {
+        sight.push(chat_name::ChatInfo::of(&chat.rooms, account).fact());
+    }
+    sight
 }
 
 /// What a feature of the next release would keep, for tests.

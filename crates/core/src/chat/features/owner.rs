@@ -17,6 +17,7 @@ use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::link::{Pass, SECRET_BYTES_MAX};
 use crate::types::secret::Secret;
+use crate::types::time::Key;
 use crate::wire::session::Why;
 
 /// The number of its changes.
@@ -76,6 +77,16 @@ pub const fn owner(rooms: &Rooms) -> Option<AccountId> {
 /// The same, worked out from all the registers.
 pub(crate) fn granted_to(rooms: &Rooms) -> Option<AccountId> {
     newest(rooms).map(|(_, grant)| grant.account)
+}
+
+/// The owner, and the event since which they have owned the cluster without interruption.
+pub(super) fn owned_since(rooms: &Rooms) -> Option<(AccountId, Key)> {
+    let owner = owner(rooms)?;
+    let of_others = grants(rooms).filter(|(_, grant)| grant.account != owner);
+    let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about)).max();
+    let since = grants(rooms).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
+    let event = |(about, _)| rooms.made_by(&RegisterKey::Feature(KEPT, RoomId::cluster(), about));
+    Some((owner, since.filter_map(event).min()?))
 }
 
 /// What somebody may do for the whole cluster: [`Rank::Founder`] owns it, [`Rank::Op`] invites people to it.
@@ -153,7 +164,7 @@ impl Ask for Own {
 }
 
 /// Whether somebody opened that link, or a newer one: it makes nobody owner any more.
-fn is_opened(rooms: &Rooms, pass: Pass) -> bool {
+pub(super) fn is_opened(rooms: &Rooms, pass: Pass) -> bool {
     newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
 }
 
@@ -203,6 +214,7 @@ pub(super) fn changed(after: &mut After<'_>) {
     for account in owners(after.rooms()) {
         after.changed_everywhere(account);
     }
+    after.changed_for_all_devices();
     for room in after.open_rooms() {
         if Rules::of(after.rooms(), room).door == Door::Invited {
             let why = "it is by invitation, and the cluster is not yours any more";

@@ -66,4 +66,7 @@ pub(super) fn changed(after: &mut After<'_, event::Role>) {
     after.put_out(account, &ClosedWhy::Kicked { by, reason });
     after.changed_for(account);
     after.changed_for_watchers();
+    if after.event.room == RoomId::cluster() {
+        after.changed_for_devices_of(account);
+    }
 }

@@ -90,6 +90,12 @@ impl Ask for Suspend {
         if turn.rooms().nick(self.account).is_none() {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         }
+        let is_suspended = suspension(turn.rooms(), turn.clock_ms(), self.account).is_some();
+        if self.term == Term::Over && !is_suspended && turn.is_abreast() {
+            // A write would look like a suspension that has ended, and end the user's invitations.
+            turn.done();
+            return Ok(());
+        }
         let (room, about) = (RoomId::cluster(), self.account.bits());
         let full =
             format!("{SUSPENDED_KEPT_MAX} accounts have been suspended, as many as are kept");

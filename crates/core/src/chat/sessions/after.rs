@@ -89,9 +89,21 @@ impl<What> After<'_, What> {
 
     /// Something has changed that the devices of whoever made the change see, and nobody else.
     pub(crate) fn changed_for_own_devices(&mut self) {
-        let account = self.event.actor;
+        self.changed_for_devices_of(self.event.actor);
+    }
+
+    /// Sends one user's account-wide state to their devices again.
+    pub(crate) fn changed_for_devices_of(&mut self, account: AccountId) {
         if self.chat.sessions.here.has(account) {
             self.chat.sessions.crowds.own_sight_changed(account);
+        }
+    }
+
+    /// The same for every connected user.
+    pub(crate) fn changed_for_all_devices(&mut self) {
+        let sessions = &mut self.chat.sessions;
+        for (account, _) in sessions.here.all() {
+            sessions.crowds.own_sight_changed(account);
         }
     }
 

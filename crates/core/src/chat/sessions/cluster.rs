@@ -34,7 +34,15 @@ impl Turn<'_> {
 
     /// The links with a secret, one for each way to reach the cluster.
     pub(crate) fn links(&self, purpose: Purpose, secret: &Secret) -> Vec<Secret> {
-        self.chat.places.iter().map(|place| link(place, purpose, secret)).collect()
+        let places = self.chat.places.iter().map(String::as_str);
+        let places = places.chain(self.chat.listeners.main_web_address());
+        places.map(|place| link(place, purpose, secret)).collect()
+    }
+
+    /// The link to this server's own web app, if it has one.
+    pub(crate) fn local_link(&self, purpose: Purpose, secret: &Secret) -> Option<Secret> {
+        let address = self.chat.listeners.web_address(&self.node.config.me.slot)?;
+        Some(link(address, purpose, secret))
     }
 
     /// Who used which invitation.

@@ -11,7 +11,7 @@
 use super::refuse::{No, SESSION, refusal};
 use crate::chat::Chat;
 use crate::chat::addresses::is_known;
-use crate::chat::features::invite::{self, Invitation, LetsIn, UseInvitation};
+use crate::chat::features::invite::{self, Invitation, LetsIn, UseInvitation, Validator};
 use crate::chat::features::{Feature as _, Refusal, owner, suspend};
 use crate::io::{Came, Guests};
 use crate::node::Node;
@@ -107,7 +107,7 @@ impl Chat {
             Shown::Invitation(id) => {
                 let invitation = Invitation::find(&self.rooms, id, &node.unreachable())?;
                 invitation.check_newcomer(now_ms, self.invitations.uses(id))?;
-                invitation.check_maker(&self.rooms, now_ms, id, LetsIn::Anybody)
+                Validator::new(&self.rooms, now_ms).check(id, LetsIn::Anybody)
             }
         }
     }

@@ -37,6 +37,7 @@ mod pins;
 mod rates;
 mod reading;
 mod retention;
+mod revocation;
 mod rooms;
 mod sizes;
 mod start;

@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::pages::{Answer, empty, json, put, say};
-use super::{Caller, Door, Way, origin, upgrade};
+use super::{Caller, Door, Way, invitation, origin, upgrade};
 use crate::config::{Guests, Web};
 use crate::inbox::{Ask, Event};
 
@@ -108,7 +108,7 @@ impl Door {
             return Err(empty(StatusCode::METHOD_NOT_ALLOWED));
         }
         let (uri, path) = (request.uri(), request.uri().path());
-        if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/live.json") {
+        if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
             let found = self.0.pages.file(path, headers);
             return found.ok_or_else(|| say(StatusCode::NOT_FOUND, "there is nothing here"));
         }
@@ -127,6 +127,11 @@ impl Door {
             "/cluster.json" => {
                 let cluster = Cluster::of(self.0.name.as_str(), &self.0.web, host);
                 json(serde_json::to_vec(&cluster).unwrap_or_default())
+            }
+            "/invitation.json" => {
+                // A server that is catching up may not know of a revocation yet.
+                self.ready().await?;
+                invitation::preview(&self.0.doors, headers).await
             }
             _ => self.live(uri, headers, host, caller).await?,
         };

@@ -4,6 +4,7 @@
 
 mod answers;
 mod descriptors;
+mod invitation;
 mod listen;
 mod live;
 mod origin;

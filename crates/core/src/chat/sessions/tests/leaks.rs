@@ -8,12 +8,13 @@ use crate::chat::features::appoint::Appoint;
 use crate::chat::features::away::Away;
 use crate::chat::features::ban::{Ban, Sentence};
 use crate::chat::features::census::PeopleOfCluster;
+use crate::chat::features::chat_name::{GetChatInfo, SetChatName};
 use crate::chat::features::devices::{Devices, TakeBack};
 use crate::chat::features::doors::{Door, Listing, SetRoom};
 use crate::chat::features::free::FreeName;
 use crate::chat::features::group::Group;
 use crate::chat::features::hand_over::HandOver;
-use crate::chat::features::invite::{Invite, UseInvitation};
+use crate::chat::features::invite::{Invite, ListInvitations, RevokeInvitations, UseInvitation};
 use crate::chat::features::let_in::LetIn;
 use crate::chat::features::login::Login;
 use crate::chat::features::mine::Follow;
@@ -109,6 +110,10 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
         asked(n, &FindRoom { name: name() }),
         asked(n, &FreeName { account: eve.account }),
         asked(n, &TopicLine { room }),
+        asked(n, &ListInvitations {}),
+        asked(n, &RevokeInvitations::Link(password())),
+        asked(n, &SetChatName { name: name() }),
+        asked(n, &GetChatInfo {}),
     ];
     tries.extend(both(n, Open { request, room: name(), last: 50, mode: Mode::Join }));
     tries.extend(both(n, Close { request, room: name(), mode: CloseMode::Leave }));
@@ -139,6 +144,8 @@ fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     world.say(ann, Target::Room(DEN.into()), 1, "Secret words about @eve");
     let line = Mid::at(world.now.wall_ms, 1);
     world.asks(ann, |n| asked(n, &Pin { room, author, line, place: Place::Up }));
+    let invite = Invite { room: Some(room), until_ms: WALL_MS + 3_600_000, people: 1 };
+    world.asks(ann, |n| asked(n, &invite));
     world.take(eve.0);
     (world, ann, eve)
 }

@@ -1,0 +1,194 @@
+//! Listing active invitations. Users see their own and those to the rooms that they moderate. The owner sees all.
+
+use std::cell::Cell;
+use std::cmp::Reverse;
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use super::LetsIn;
+use super::validity::{Stored, Validator};
+use crate::chat::access::{self, Deed};
+use crate::chat::features::kept::INVITATION;
+use crate::chat::features::owner::owner;
+use crate::chat::features::{Ask, Effect, Feature, Refusal, Tell, Turn, cost};
+use crate::chat::sessions::lists::Piece;
+use crate::types::id::RoomId;
+use crate::wire::session::Item;
+
+/// The most invitations in one list. The newest are listed.
+pub const LISTED_MAX: usize = 5000;
+/// Bytes of a list entry, without its names.
+const ENTRY_BYTES: usize = 64;
+/// Hexadecimal digits in an [`InvitationId`].
+const ID_DIGITS: usize = 12;
+
+/// Identifies an invitation without revealing its link: the first 48 bits of the keyed hash under which it is stored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct InvitationId(u128);
+
+impl InvitationId {
+    pub(super) const fn of(hash: u128) -> Self {
+        Self(hash >> (128 - 4 * ID_DIGITS))
+    }
+}
+
+impl fmt::Display for InvitationId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:0ID_DIGITS$x}", self.0)
+    }
+}
+
+impl FromStr for InvitationId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let is_id = text.len() == ID_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let id = u128::from_str_radix(text, 16).ok().filter(|_| is_id);
+        id.map(Self).ok_or_else(|| format!("An invitation ID has {ID_DIGITS} hexadecimal digits."))
+    }
+}
+
+impl From<InvitationId> for String {
+    fn from(id: InvitationId) -> Self {
+        id.to_string()
+    }
+}
+
+impl TryFrom<String> for InvitationId {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+/// Asks for the active invitations that the user can revoke. Answered by [`InvitationList`] pieces, then `Done`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListInvitations {}
+
+impl Feature for ListInvitations {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+/// One piece of the list, newest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct InvitationList {
+    /// The invitations in this piece.
+    pub invitations: Vec<InvitationInfo>,
+    /// Whether a list starts with this piece.
+    pub is_first: bool,
+}
+
+impl Tell for InvitationList {}
+
+/// An active invitation. Servers do not store the link, so it is not here.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct InvitationInfo {
+    /// What to revoke it by.
+    pub id: InvitationId,
+    /// The nickname of the user who created it.
+    pub creator: String,
+    /// Whether it leads to a room, and not only to the chat.
+    pub has_room: bool,
+    /// The name of that room, unless it is private and the user is outside it.
+    pub room: Option<String>,
+    /// When it expires, in Unix milliseconds.
+    pub expires_ms: u64,
+    /// How many people it is for.
+    pub people: u32,
+    /// How many have used it.
+    pub used: u32,
+    /// Whether it admits people without an account where guests are not allowed.
+    pub admits_newcomers: bool,
+}
+
+/// For example `by ann to lobby, 1 of 5 used`. The ID and the expiry are left to the front end.
+impl fmt::Display for InvitationInfo {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "by {}", self.creator)?;
+        if self.has_room {
+            write!(f, " to {}", self.room.as_deref().unwrap_or("a private room"))?;
+        }
+        write!(f, ", {} of {} used", self.used, self.people)?;
+        if self.admits_newcomers { Ok(()) } else { f.write_str(", needs an account") }
+    }
+}
+
+impl Piece for InvitationInfo {
+    fn bytes(&self) -> usize {
+        ENTRY_BYTES + self.creator.len() + self.room.as_ref().map_or(0, String::len)
+    }
+}
+
+impl InvitationInfo {
+    /// Describes an invitation to the requesting user.
+    pub(super) fn of(turn: &Turn<'_>, validator: &Validator<'_>, stored: &Stored) -> Self {
+        let terms = stored.terms;
+        let visible = terms.room.filter(|room| turn.may(*room, Deed::Find).is_ok());
+        Self {
+            id: InvitationId::of(stored.id),
+            creator: turn.nick_of(stored.creator),
+            has_room: terms.room.is_some(),
+            room: visible.and_then(|room| turn.name_of(room).ok()),
+            expires_ms: terms.until_ms,
+            people: terms.people,
+            used: u32::try_from(turn.invitations().uses(stored.id)).unwrap_or(u32::MAX),
+            admits_newcomers: validator.admits_newcomers(stored),
+        }
+    }
+}
+
+/// Whether the requesting user can list and revoke an invitation.
+pub(super) fn can_manage(turn: &Turn<'_>, stored: &Stored) -> bool {
+    let (rooms, user) = (turn.rooms(), turn.account());
+    let moderates = |room| access::may(rooms, turn.clock_ms(), user, room, Deed::LetIn).is_ok();
+    stored.creator == user || owner(rooms) == Some(user) || stored.terms.room.is_some_and(moderates)
+}
+
+/// Charges for a pass over all invitations. If this returns false, the request was refused as busy.
+pub(super) fn pay_scan(turn: &mut Turn<'_>) -> bool {
+    let entries = turn.rooms().features(INVITATION, RoomId::cluster()).count();
+    turn.pay_list(entries)
+}
+
+/// The invitations that still admit somebody and that the requesting user can manage.
+pub(super) fn active(turn: &Turn<'_>, validator: &Validator<'_>) -> Vec<Stored> {
+    let is_active = |stored: &Stored| {
+        stored.terms.check(validator.now_ms, turn.invitations().uses(stored.id)).is_ok()
+            && can_manage(turn, stored)
+            && validator.check(stored.id, LetsIn::Accounts).is_ok()
+    };
+    Stored::all(validator.rooms).filter(is_active).collect()
+}
+
+impl Ask for ListInvitations {
+    fn cost(&self) -> u64 {
+        cost::READ
+    }
+
+    fn is_answered_at_length(&self) -> bool {
+        true
+    }
+
+    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+        if !pay_scan(turn) {
+            return Ok(());
+        }
+        let validator = Validator::new(turn.rooms(), turn.clock_ms());
+        let mut active = active(turn, &validator);
+        active.sort_by_key(|stored| Reverse(stored.created));
+        let describe = |stored| InvitationInfo::of(turn, &validator, stored);
+        let list = active.iter().take(LISTED_MAX).map(describe).collect();
+        let is_first = Cell::new(true);
+        turn.answer_list(list, |invitations, _| {
+            Item::Fact(InvitationList { invitations, is_first: is_first.take() }.fact())
+        });
+        turn.done();
+        Ok(())
+    }
+}

@@ -1,0 +1,74 @@
+//! What the holder of a link is shown before using it. Looking at a link does not count as a use.
+
+use serde::Serialize;
+
+use super::LetsIn;
+use super::validity::{Stored, Validator};
+use crate::chat::features::{chat_name, owner};
+use crate::chat::{Chat, access};
+use crate::config::Config;
+use crate::types::link::Pass;
+use crate::types::secret::Secret;
+
+/// The state of an invitation or an owner's link. Only a valid link reveals anything about the chat.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "status", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum LinkPreview {
+    /// It can be used.
+    Valid {
+        /// The chat's name, if it has one.
+        chat: Option<String>,
+        /// The nickname of the invitation's creator. An owner's link has none.
+        creator: Option<String>,
+        /// The name of its room, if that is public and listed.
+        room: Option<String>,
+        /// Whether it admits people without an account where guests are not allowed.
+        admits_newcomers: bool,
+    },
+    /// Its time is over.
+    Expired,
+    /// As many people as it was for have used it.
+    UsedUp,
+    /// It was revoked, or its creator lost the permission to invite.
+    Revoked,
+    /// This server does not know it. A server that it cannot reach may.
+    Unknown,
+}
+
+impl LinkPreview {
+    pub(crate) fn of(chat: &Chat, config: &Config, now_ms: u64, secret: &Secret) -> Self {
+        let (rooms, key) = (&chat.rooms, &config.token_key);
+        let name = chat_name::name(rooms);
+        if let Some(pass) = Pass::open(secret, key, config.me.cluster) {
+            return if owner::is_opened(rooms, pass) {
+                Self::UsedUp
+            } else if pass.is_good(now_ms) {
+                Self::Valid { chat: name, creator: None, room: None, admits_newcomers: true }
+            } else {
+                Self::Expired
+            };
+        }
+        let Some(stored) = super::id(secret, key).ok().and_then(|id| Stored::find(rooms, id))
+        else {
+            return Self::Unknown;
+        };
+        let (terms, validator) = (stored.terms, Validator::new(rooms, now_ms));
+        if terms.until_ms <= now_ms {
+            return Self::Expired;
+        }
+        if validator.check(stored.id, LetsIn::Accounts).is_err() {
+            return Self::Revoked;
+        }
+        if terms.check(now_ms, chat.invitations.uses(stored.id)).is_err() {
+            return Self::UsedUp;
+        }
+        let public_room = terms.room.filter(|room| access::is_public(rooms, *room));
+        Self::Valid {
+            chat: name,
+            creator: rooms.nick(stored.creator),
+            room: public_room.and_then(|room| rooms.name(room)).map(str::to_owned),
+            admits_newcomers: validator.admits_newcomers(&stored),
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Revoking invitations. A revocation is permanent, and people who have already joined stay.
+
+use std::collections::BTreeSet;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use super::list::{InvitationId, active, can_manage, pay_scan};
+use super::validity::{Stored, Validator, cutoff_register};
+use super::{SECRET_BYTES, id, unknown};
+use crate::chat::features::kept::{REVOKED, REVOKED_BEFORE};
+use crate::chat::features::owner::owner;
+use crate::chat::features::{Ask, Effect, Feature, Refusal, Text, Turn, cost};
+use crate::types::event::Merge;
+use crate::types::id::RoomId;
+use crate::types::link::{Purpose, SECRET_BYTES_MAX, parts};
+use crate::types::secret::Secret;
+use crate::wire::session::Why;
+
+/// Revokes invitations that [`ListInvitations`](super::ListInvitations) would show to the user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum RevokeInvitations {
+    /// The one with this ID.
+    Id(InvitationId),
+    /// The one whose link has this secret.
+    Link(Secret),
+    /// All that were created until now, including those that this server has not received yet.
+    All,
+}
+
+impl RevokeInvitations {
+    /// What to show the user when it is done.
+    pub const fn confirmation(&self) -> &'static str {
+        match self {
+            Self::Id(_) | Self::Link(_) => {
+                "Invitation revoked. People who have already joined stay."
+            }
+            Self::All => {
+                "All invitations in your list are revoked. People who have already joined stay."
+            }
+        }
+    }
+}
+
+impl Feature for RevokeInvitations {
+    const EFFECT: Effect = Effect::Changes;
+}
+
+/// Reads what a user typed or pasted: an ID, a link, the secret at the end of a link, or `all`.
+impl FromStr for RevokeInvitations {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let text = text.trim();
+        if text.eq_ignore_ascii_case("all") {
+            return Ok(Self::All);
+        }
+        if let Ok(id) = text.parse() {
+            return Ok(Self::Id(id));
+        }
+        let secret = match parts(text) {
+            Some((_, Purpose::Own, _)) => {
+                return Err("This is an owner's link. To cancel it, open a newer one from \
+                            `chatty-server owner`."
+                    .into());
+            }
+            Some((_, _, secret)) => secret,
+            None => Secret::new(text),
+        };
+        if secret.bytes().is_some_and(|bytes| bytes.len() == SECRET_BYTES) {
+            return Ok(Self::Link(secret));
+        }
+        Err("That is not an invitation. Use an ID from the list, or paste the whole link.".into())
+    }
+}
+
+impl Ask for RevokeInvitations {
+    fn cost(&self) -> u64 {
+        cost::WRITE
+    }
+
+    fn texts(&self) -> Vec<Text<'_>> {
+        let Self::Link(secret) = self else { return Vec::new() };
+        vec![Text { what: "link", text: secret.reveal(), max: SECRET_BYTES_MAX }]
+    }
+
+    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+        if !pay_scan(turn) {
+            return Ok(());
+        }
+        match self {
+            Self::Id(id) => revoke_by_id(turn, *id)?,
+            Self::Link(secret) => revoke_link(turn, secret)?,
+            Self::All => {
+                for scope in scopes(turn) {
+                    cut_off(turn, scope)?;
+                }
+            }
+        }
+        turn.done();
+        Ok(())
+    }
+
+    /// Finishes the writes of a server that died half-way. A cutoff is not moved: that would revoke newer links.
+    fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+        if *self != Self::All {
+            return self.carry_out(turn);
+        }
+        if !pay_scan(turn) {
+            return Ok(());
+        }
+        for scope in scopes(turn) {
+            if !turn.has_written(&cutoff_register(scope)) {
+                cut_off(turn, scope)?;
+            }
+        }
+        turn.done();
+        Ok(())
+    }
+}
+
+/// An invitation that the user cannot manage gets the same answer as one that does not exist.
+fn revoke_by_id(turn: &mut Turn<'_>, id: InvitationId) -> Result<(), Refusal> {
+    let is_meant = |stored: &Stored| InvitationId::of(stored.id) == id && can_manage(turn, stored);
+    let meant: Vec<Stored> = Stored::all(turn.rooms()).filter(is_meant).collect();
+    if meant.is_empty() {
+        let away = turn.unreachable();
+        if !away.is_empty() {
+            return Err(unknown(&away));
+        }
+        let why = format!("There is no invitation {id} that you can revoke. Check the list.");
+        return Err((Why::Unknown, why));
+    }
+    meant.iter().try_for_each(|stored| revoke(turn, stored))
+}
+
+fn revoke_link(turn: &mut Turn<'_>, secret: &Secret) -> Result<(), Refusal> {
+    let stored = Stored::find(turn.rooms(), id(secret, turn.token_key())?);
+    let stored = stored.ok_or_else(|| unknown(&turn.unreachable()))?;
+    if !can_manage(turn, &stored) {
+        let why =
+            "Only the invitation's creator, a moderator of its room or the owner can revoke it.";
+        return Err((Why::Forbidden, why.into()));
+    }
+    revoke(turn, &stored)
+}
+
+fn revoke(turn: &mut Turn<'_>, stored: &Stored) -> Result<(), Refusal> {
+    if stored.is_revoked(turn.rooms()) {
+        return Ok(());
+    }
+    turn.change(REVOKED, RoomId::cluster(), stored.id, Merge::First, &())
+}
+
+/// The cutoffs that together cover the user's list.
+fn scopes(turn: &Turn<'_>) -> BTreeSet<u128> {
+    let user = turn.account();
+    if owner(turn.rooms()) == Some(user) {
+        return [RoomId::cluster().bits()].into();
+    }
+    let listed = active(turn, &Validator::new(turn.rooms(), turn.clock_ms()));
+    let of_others = listed.iter().filter(|stored| stored.creator != user);
+    let rooms = of_others.filter_map(|stored| stored.terms.room).map(RoomId::bits);
+    rooms.chain([user.bits()]).collect()
+}
+
+fn cut_off(turn: &mut Turn<'_>, scope: u128) -> Result<(), Refusal> {
+    turn.change(REVOKED_BEFORE, RoomId::cluster(), scope, Merge::Last, &())
+}

@@ -1,0 +1,162 @@
+//! Whether an invitation was revoked, or has ended because its creator lost the permission to invite.
+//!
+//! An invitation is valid only if its creator has held that permission without interruption. Registers keep only their
+//! latest value, so an interruption shows as a register that was written after the invitation. This needs no extra
+//! write: it covers invitations of earlier releases, and every server reaches the same result in whatever order the
+//! events arrive. A change that may have been harmless, such as a moderator becoming the founder, also ends the link.
+
+use super::{Invitation, LetsIn, made};
+use crate::bugs::bug;
+use crate::chat::access::{self, Deed};
+use crate::chat::features::ban::{self, Banned};
+use crate::chat::features::doors::{self, Door, Rules};
+use crate::chat::features::kept::{INVITATION, REVOKED, REVOKED_BEFORE};
+use crate::chat::features::owner::{office, owned_since};
+use crate::chat::features::{Refusal, suspend};
+use crate::chat::rooms::Rooms;
+use crate::store::register::RegisterKey;
+use crate::types::event::Rank;
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Key;
+use crate::wire::session::Why;
+
+/// An invitation and what its register says about it.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Stored {
+    pub(super) id: u128,
+    pub(super) terms: Invitation,
+    pub(super) creator: AccountId,
+    pub(super) created: Key,
+}
+
+impl Stored {
+    pub(super) fn find(rooms: &Rooms, id: u128) -> Option<Self> {
+        let (value, creator) = rooms.feature(INVITATION, RoomId::cluster(), id)?;
+        let terms = postcard::from_bytes(value).ok()?;
+        Some(Self { id, terms, creator, created: made(rooms, id)? })
+    }
+
+    /// Every invitation that was ever created.
+    pub(super) fn all(rooms: &Rooms) -> impl Iterator<Item = Self> + '_ {
+        let stored = rooms.features(INVITATION, RoomId::cluster());
+        stored.filter_map(|(id, ..)| Self::find(rooms, id))
+    }
+
+    /// Whether it was revoked by itself, or with all invitations of the chat, of its creator or to its room.
+    pub(super) fn is_revoked(&self, rooms: &Rooms) -> bool {
+        let cutoff = |scope| rooms.winner(&cutoff_register(scope));
+        let scopes = [RoomId::cluster().bits(), self.creator.bits()];
+        let mut scopes = scopes.into_iter().chain(self.terms.room.map(RoomId::bits));
+        let is_revoked = rooms.feature(REVOKED, RoomId::cluster(), self.id).is_some()
+            || scopes.any(|scope| cutoff(scope) > Some(self.created));
+        is_revoked && !bug!(RevocationIgnored)
+    }
+}
+
+/// The register whose last write revokes all earlier invitations in a scope: the id of the cluster's room, of a
+/// creator, or of a room. It also covers invitations that the writing server had not received yet.
+pub(super) fn cutoff_register(scope: u128) -> RegisterKey {
+    RegisterKey::Feature(REVOKED_BEFORE, RoomId::cluster(), scope)
+}
+
+/// Checks invitations against the state at one moment.
+pub(crate) struct Validator<'a> {
+    pub(super) rooms: &'a Rooms,
+    pub(super) now_ms: u64,
+    /// Looked up once, because it takes a pass over all past owners.
+    owned_since: Option<(AccountId, Key)>,
+}
+
+impl<'a> Validator<'a> {
+    pub(crate) fn new(rooms: &'a Rooms, now_ms: u64) -> Self {
+        Self { rooms, now_ms, owned_since: owned_since(rooms) }
+    }
+
+    /// Checks that the invitation is not revoked and that its creator can still admit such people.
+    pub(crate) fn check(&self, id: u128, whom: LetsIn) -> Result<(), Refusal> {
+        let why = match Stored::find(self.rooms, id) {
+            Some(stored) if stored.is_revoked(self.rooms) => {
+                "this invitation was revoked; ask for a new one"
+            }
+            Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
+            _ => "this invitation is not good any more; ask for a new one",
+        };
+        Err((Why::BadLink, why.into()))
+    }
+
+    /// Whether a valid invitation admits people without an account where guests are not allowed.
+    pub(super) fn admits_newcomers(&self, stored: &Stored) -> bool {
+        stored.terms.lets_in == LetsIn::Anybody && self.is_authorized(stored, LetsIn::Anybody)
+    }
+
+    /// Whether the creator can invite such people now, and could at all times since creating the invitation.
+    fn is_authorized(&self, stored: &Stored, whom: LetsIn) -> bool {
+        let (rooms, now_ms, creator) = (self.rooms, self.now_ms, stored.creator);
+        let needs_inviter = stored.terms.room.is_none() || whom == LetsIn::Anybody;
+        let can_add_to = |room| access::may(rooms, now_ms, creator, room, Deed::LetIn).is_ok();
+        let is_authorized_now = suspend::suspension(rooms, now_ms, creator).is_none()
+            && (!needs_inviter || office(rooms, creator) >= Rank::Op)
+            && stored.terms.room.is_none_or(can_add_to);
+        let was_owner = self
+            .owned_since
+            .is_some_and(|(owner, since)| owner == creator && since <= stored.created);
+        let history = History { rooms, creator, created: stored.created, was_owner };
+        let is_uninterrupted = || {
+            history.was_never_suspended()
+                && (!needs_inviter || history.stayed_inviter())
+                && stored.terms.room.is_none_or(|room| history.stayed_moderator(room))
+        };
+        is_authorized_now && (is_uninterrupted() || bug!(EndedLinksRevive))
+    }
+}
+
+/// What happened to an invitation's creator since it was created.
+struct History<'a> {
+    rooms: &'a Rooms,
+    creator: AccountId,
+    created: Key,
+    /// Whether they have owned the cluster all that time.
+    was_owner: bool,
+}
+
+impl History<'_> {
+    fn is_unchanged(&self, register: RegisterKey) -> bool {
+        self.rooms.winner(&register) <= Some(self.created)
+    }
+
+    /// A server that had not heard of a suspension may have created the invitation while it was in force.
+    fn was_never_suspended(&self) -> bool {
+        let register = RegisterKey::Feature(suspend::KEPT, RoomId::cluster(), self.creator.bits());
+        let at_creation = suspend::suspension(self.rooms, self.created.hlc.ms(), self.creator);
+        self.was_owner || self.is_unchanged(register) && at_creation.is_none()
+    }
+
+    fn kept_role(&self, room: RoomId) -> bool {
+        self.rooms.rank(room, self.creator) >= Rank::Op
+            && self.is_unchanged(RegisterKey::Role(room, self.creator))
+    }
+
+    fn stayed_inviter(&self) -> bool {
+        self.was_owner || self.kept_role(RoomId::cluster())
+    }
+
+    fn stayed_moderator(&self, room: RoomId) -> bool {
+        let Self { rooms, creator, created, was_owner } = *self;
+        let is_setting_unchanged =
+            |about| self.is_unchanged(RegisterKey::Feature(doors::KEPT, room, about));
+        let never_banned = self.is_unchanged(RegisterKey::Feature(ban::KEPT, room, creator.bits()))
+            && Banned::of(rooms, (room, creator)).is_none_or(|ban| ban.is_over(created.hlc.ms()));
+        // Outside a private room, moderators and the owner have no permissions in it.
+        let kept_access = self.is_unchanged(RegisterKey::Member(room, creator))
+            && (rooms.is_member(room, creator) || is_setting_unchanged(doors::DOOR));
+        // Nobody can kick the founder, or kick the owner from a public room: they may come and go.
+        let stayed_founder =
+            rooms.founder(room) == Some(creator) && is_setting_unchanged(doors::FOUNDER);
+        let stayed_public =
+            Rules::of(rooms, room).door == Door::Open && is_setting_unchanged(doors::DOOR);
+        never_banned
+            && (stayed_founder
+                || was_owner && (stayed_public || kept_access)
+                || self.kept_role(room) && kept_access)
+    }
+}
