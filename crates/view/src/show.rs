@@ -48,12 +48,16 @@ impl View {
             // If the server does not tell: those it named, and mine among them.
             let named = self.client.servers().into_iter().map(|server| server.name);
             return named
-                .map(|name| ServerStatus { is_up: true, is_current: mine == Some(&name), name })
+                .map(|name| ServerStatus {
+                    is_up: mine.is_some(),
+                    is_current: mine == Some(&name),
+                    name,
+                })
                 .collect();
         }
         let seen = |Seen { name, is_up }: &Seen| ServerStatus {
             name: name.clone(),
-            is_up: *is_up || mine == Some(name),
+            is_up: (*is_up && !self.troubles.is_cut_off()) || mine == Some(name),
             is_current: mine == Some(name),
         };
         self.servers.iter().map(seen).collect()

@@ -28,6 +28,8 @@ pub fn held(server: &str, why: &LostWhy) -> String {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Troubles {
     is_attached: bool,
+    /// Whether an attempt to connect has failed since the last connection.
+    dial_failed: bool,
     /// Since when there is no server; `None` before the first one is asked.
     since: Option<Time>,
     /// The newest of each server, by its name or address.
@@ -42,7 +44,7 @@ impl Troubles {
     }
 
     pub(crate) fn attached(&mut self) {
-        self.is_attached = true;
+        (self.is_attached, self.dial_failed) = (true, false);
         self.why.clear();
     }
 
@@ -51,6 +53,17 @@ impl Troubles {
             self.since = Some(now);
         }
         self.add(server, why);
+    }
+
+    /// An attempt to connect failed. After a server's orderly shutdown, this is the first sign of a problem.
+    pub(crate) fn unreachable(&mut self, now: Time, addr: &str, why: &LostWhy) {
+        self.dial_failed = true;
+        self.lost(now, addr, why);
+    }
+
+    /// Whether what the last server reported about the others can no longer be trusted.
+    pub(crate) const fn is_cut_off(&self) -> bool {
+        self.dial_failed || self.ended.is_some()
     }
 
     pub(crate) fn add(&mut self, server: &str, why: &LostWhy) {

@@ -48,7 +48,9 @@ impl View {
             ClientEvent::Lost { server, why } => {
                 self.troubles.lost(self.now, server.as_str(), &why)
             }
-            ClientEvent::Unreachable { addr, why } => self.troubles.add(&addr, &why),
+            ClientEvent::Unreachable { addr, why } => {
+                self.troubles.unreachable(self.now, &addr, &why)
+            }
             ClientEvent::Held { server, why } => {
                 self.troubles.add(server.as_str(), &why);
                 self.tell_front(EntryKind::Error, trouble::held(server.as_str(), &why));

@@ -1,5 +1,6 @@
 //! A view against a server of a few lines: it says yes, and what a test lets it say.
 
+mod connection;
 mod errands;
 mod going;
 mod habits;

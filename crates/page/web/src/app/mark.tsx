@@ -6,10 +6,12 @@ import type { ServerStatus } from "../types";
 /** With more dots than this, the mark would tell nothing. */
 const DOTS = 9;
 
-const NONE: ServerStatus[] = ["s1", "s2", "s3"].map((name) => ({ name, is_up: true, is_current: false }));
+const placeholders = (is_up: boolean): ServerStatus[] =>
+  ["s1", "s2", "s3"].map((name) => ({ name, is_up, is_current: false }));
 
 /** What the dots say, in words. */
 export function wordsOf(servers: ServerStatus[]): string {
+  if (!servers.some((server) => server.is_up)) return "not connected to any server";
   const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
   const mine = servers.find((server) => server.is_current);
   const up = gone.length
@@ -18,16 +20,16 @@ export function wordsOf(servers: ServerStatus[]): string {
   return mine ? `${up}; you are on ${mine.name}` : up;
 }
 
-/** Without servers: three that live. */
+/** Without `servers` it is the logo. An empty list means that no server has answered yet. */
 export function Mark({ servers }: { servers?: ServerStatus[] }) {
-  const seen = (servers?.length ? servers : NONE).slice(0, DOTS);
+  const seen = (servers?.length ? servers : placeholders(!servers)).slice(0, DOTS);
   const size = seen.length > 5 ? 3.2 : 4.4;
   const dots = seen.map((server, at) => {
     const turn = (at / seen.length) * 2 * Math.PI;
     return { server, x: 20 + 12.7 * Math.sin(turn), y: 20 - 12.7 * Math.cos(turn) };
   });
   const path = dots.map(({ x, y }, at) => `${at ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
-  const words = servers?.length ? wordsOf(servers) : "";
+  const words = servers ? wordsOf(servers) : "";
   return (
     <svg
       class="mark"

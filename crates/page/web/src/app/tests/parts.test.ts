@@ -6,12 +6,20 @@ import { agreed, take } from "../complete";
 import { FakeSession } from "../fake";
 import { actOf, find } from "../find";
 import { linkOf } from "../links";
+import { Mark } from "../mark";
 import { Pane } from "../pane";
 import { rowsOf } from "../rows";
 import { NOW, line } from "../ship";
 import { directionOf } from "../spans";
 
 vi.stubGlobal("document", { hidden: true });
+
+test("before any server has answered, the dots are hollow, unlike those of the logo", () => {
+  const drawn = (mark: unknown) => JSON.stringify(mark, ["props", "children", "class", "aria-label"]);
+  expect(drawn(Mark({ servers: [] }))).toContain("not connected to any server");
+  expect(drawn(Mark({ servers: [] }))).not.toContain('"up"');
+  expect(drawn(Mark({}))).toContain('"up"');
+});
 
 test("far more lines come below than fit, and what somebody reads stays, and the way back is whole", () => {
   const ship = new FakeSession();
@@ -33,7 +41,7 @@ test("far more lines come below than fit, and what somebody reads stays, and the
 
 test("what one person says stands together, until a day, a pause, or what is new parts it", () => {
   const said = (minutesAgo: number) => line("message", "cook", "soup", minutesAgo);
-  const lines = [said(2000), said(20), said(18), said(9), { ...said(8), first_unread: true }, said(7)];
+  const lines = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
   const rows = rowsOf(lines, NOW).map((row) =>
     "day" in row ? row.day : "isNew" in row ? "new" : row.isMore,
   );
