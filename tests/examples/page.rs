@@ -2,10 +2,10 @@
 //! `scripts/test tests` has installed by then what drives the browser.
 //!
 //! Prints medians of 20 tries. Exit code 1 if the next line after the death of the page's server takes more than 300
-//! ms, or the first line of a page that is opened more than a second.
+//! ms, the next after it freezes more than 3 s, or the first line of a page that is opened more than a second.
 
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use chatty_tests::{Browser, Page, TestCluster};
 use nix::sys::signal::Signal;
@@ -48,7 +48,22 @@ fn main() -> ExitCode {
     });
     let killed =
         median("his server is killed while he types: the next line is said", killed.collect());
-    if new <= 1000 && again <= 1000 && killed <= 300 {
+    let frozen = (0..TRIES).map(|nth| {
+        // A page gives a new connection extra time for what it resends.
+        std::thread::sleep(Duration::from_secs(1));
+        cluster.signal("s1", Signal::SIGSTOP);
+        let frozen = Instant::now();
+        cid.says(&format!("Still there {nth}?"));
+        is_said(&cid, &format!("Still there {nth}?"));
+        let took = since(frozen);
+        cluster.signal("s1", Signal::SIGCONT);
+        cluster.wait_linked();
+        cid.reloads();
+        cid.shows(&format!("cid Still there {nth}?\n"));
+        took
+    });
+    let frozen = median("the server freezes: the next message is sent", frozen.collect());
+    if new <= 1000 && again <= 1000 && killed <= 300 && frozen <= 3000 {
         ExitCode::SUCCESS
     } else {
         ExitCode::FAILURE

@@ -32,6 +32,11 @@ const PROVEN: Duration = Duration::from_secs(2);
 /// For this long after somebody did something, the timers run as usual, so that he gets his answers.
 const ANSWERED: Duration = Duration::from_secs(15);
 
+/// What is sent this soon after connecting is left over from the last connection.
+const RESENDING: Duration = Duration::from_secs(3);
+/// How long a byte takes on the slowest supported link, of 1 KB/s.
+const SLOWEST_BYTE: Duration = Duration::from_millis(1);
+
 /// How a page begins.
 #[derive(Clone, Debug, Default)]
 pub struct Config {
@@ -104,6 +109,11 @@ pub struct Machine {
     busy_until: Time,
     /// When something came last.
     heard_at: Time,
+    /// When the newest connection opened.
+    connected_at: Time,
+    /// Until when resent messages may still be uploading, with pings stuck behind them. A browser cannot tell, and
+    /// would otherwise abandon one server after another over the same long message.
+    uploading_until: Time,
     sees: Visibility,
     todo: VecDeque<Do>,
 }
@@ -145,6 +155,8 @@ impl Machine {
             token_at: Time::default(),
             busy_until: Time::default(),
             heard_at: Time::default(),
+            connected_at: Time::default(),
+            uploading_until: Time::default(),
             sees: Visibility::Visible,
             todo,
         }
@@ -219,6 +231,7 @@ impl Machine {
     /// A connection is open.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
         self.busy_until = self.at(now_ms) + ANSWERED;
+        (self.connected_at, self.uploading_until) = (self.now, self.now);
         self.open.push((conn, Frames::default()));
         self.net(Input::Connected(Conn(conn.into())));
     }
@@ -275,6 +288,9 @@ impl Machine {
     /// Fires every timer that is due. Calling early does nothing.
     pub fn timeout(&mut self, now_ms: f64) {
         let now = self.at(now_ms);
+        if let Some((conn, _)) = self.open.last().filter(|_| now < self.uploading_until) {
+            self.net(Input::Acknowledged(Conn((*conn).into())));
+        }
         self.view.handle_timeout(now);
     }
 
@@ -386,6 +402,10 @@ impl Machine {
     /// Requests that leave together travel in one message, as long as it has room.
     fn send(&mut self, conn: u32, request: &Request) {
         let Some(frame) = frame(request) else { return };
+        if self.now < self.connected_at + RESENDING {
+            let bytes = u32::try_from(frame.len()).unwrap_or(u32::MAX);
+            self.uploading_until = self.uploading_until.max(self.now) + SLOWEST_BYTE * bytes;
+        }
         if let Some(Do::Send(to, message)) = self.todo.back_mut()
             && *to == conn
             && message.len() + frame.len() <= MESSAGE_BYTES_MAX
@@ -462,9 +482,9 @@ fn timing() -> Timing {
         // A dial begins by asking whether the server takes clients, which costs it next to nothing. So all are asked
         // nearly at once, and the first to answer gets the only connection.
         beside: ms(100),
-        // Phone lines stand still for seconds and go on. If a server is killed, its connections end, and the browser
-        // tells that at once.
-        silence: ms(4000),
+        // A failover must fit into three seconds. Half of this must exceed the one second to which browsers slow the
+        // timers of a hidden tab, or the client would blame its own pauses for the silence.
+        silence: ms(2250),
         // After a sleep the radio needs its time, too.
         probe: ms(1500),
         ..Timing::default()

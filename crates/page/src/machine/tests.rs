@@ -268,6 +268,24 @@ fn a_page_that_nobody_sees_pings_rarely_and_still_leaves_a_server_that_vanished(
 }
 
 #[test]
+fn a_frozen_server_is_left_in_time_to_resend_within_3_seconds() {
+    let mut page = Page::default().open();
+    page.pass(5000.0);
+    page.silent = vec![S1];
+    page.types(&"x".repeat(9000));
+    page.pass(2300.0);
+    assert_eq!(page.dialled, [S1, S2]);
+    assert_eq!(page.said.len(), 1);
+
+    // Perhaps it was the upload that took so long: this time it gets the nine seconds of a slow link.
+    page.silent = vec![S2];
+    page.pass(9000.0);
+    assert_eq!(page.dialled, [S1, S2]);
+    page.pass(3000.0);
+    assert_eq!(page.dialled, [S1, S2, S1]);
+}
+
+#[test]
 fn a_page_that_woke_asks_its_server_at_once_and_leaves_it_soon() {
     let mut page = Page::default().open();
     page.silent = vec![S1];
