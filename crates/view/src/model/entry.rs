@@ -1,7 +1,7 @@
 //! The entries of a conversation's timeline.
 
 use chatty_core::id::AccountId;
-use chatty_core::types::text::{Span, plain_of};
+use chatty_core::types::text::Span;
 use serde::{Deserialize, Serialize};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
@@ -37,7 +37,17 @@ pub struct TimelineEntry {
 impl TimelineEntry {
     /// The text without formatting.
     pub fn plain_text(&self) -> String {
-        plain_of(&self.text.iter().cloned().map(Span::from).collect::<Vec<_>>())
+        let mut plain = String::new();
+        let mut is_after_block = false;
+        for span in &self.text {
+            let is_block = matches!(span, TextSpan::CodeBlock(_));
+            if (is_block || is_after_block) && !plain.is_empty() {
+                plain.push('\n');
+            }
+            plain.push_str(span.as_str());
+            is_after_block = is_block;
+        }
+        plain
     }
 }
 
