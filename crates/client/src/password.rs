@@ -130,9 +130,14 @@ fn press(typed: &mut String, key: KeyEvent) -> Typing {
     match key.code {
         KeyCode::Enter => return Typing::Done,
         KeyCode::Char('j' | 'm') if control => return Typing::Done,
-        KeyCode::Char('c' | 'd') if control => return Typing::GivenUp,
+        KeyCode::Char('c' | 'd' | 'z') if control => return Typing::GivenUp,
         KeyCode::Esc => return Typing::GivenUp,
         KeyCode::Char('u') if control => typed.clear(),
+        KeyCode::Char('w') if control => {
+            typed.truncate(typed.trim_end().trim_end_matches(|c: char| !c.is_whitespace()).len());
+        }
+        // Some terminals send Ctrl-H for Backspace.
+        KeyCode::Char('h') if control => drop(typed.pop()),
         KeyCode::Backspace => drop(typed.pop()),
         KeyCode::Char(letter) if !control => typed.push(letter),
         _ => {}
@@ -182,5 +187,18 @@ mod tests {
         assert_eq!(press(KeyCode::Char('c'), KeyModifiers::CONTROL), Typing::GivenUp);
         assert_eq!(press(KeyCode::Enter, KeyModifiers::NONE), Typing::Done);
         assert_eq!(typed, "A");
+    }
+
+    #[test]
+    fn ctrl_h_and_ctrl_w_erase_and_ctrl_z_cancels() {
+        let mut typed = "correct horse é".to_owned();
+        for (key, typing, left) in [
+            ('h', Typing::On, "correct horse "),
+            ('w', Typing::On, "correct "),
+            ('z', Typing::GivenUp, "correct "),
+        ] {
+            let key = KeyEvent::new(KeyCode::Char(key), KeyModifiers::CONTROL);
+            assert_eq!((press(&mut typed, key), typed.as_str()), (typing, left));
+        }
     }
 }

@@ -69,13 +69,27 @@ fn ctrl_z_leaves_the_terminal_to_the_shell_and_fg_brings_the_session_back() {
     let cluster = TestCluster::up(1);
     let ann = Terminal::with_jobs(&cluster.person("ann"));
     ann.shows(LOBBY);
+    ann.types("Good ");
     ann.press("C-z");
     ann.shows("the shell has its terminal as it was");
     ann.says("Who reads this?");
-    ann.shows(LOBBY);
-    ann.says("Good evening.");
+    ann.shows("▏Good");
+    ann.says("evening.");
     leave(ann);
     assert_eq!(cluster.person("bob").reads("lobby"), ["Good evening."]);
+}
+
+#[test]
+fn flags_leave_nothing_behind_when_they_are_erased() {
+    let cluster = TestCluster::up(1);
+    let ann = opened(&cluster.person("ann"));
+    ann.types("x🇩🇪🇩🇪");
+    ann.shows("x🇩🇪🇩🇪");
+    ann.press("BSpace");
+    ann.press("BSpace");
+    ann.types("y");
+    ann.shows("▏xy");
+    ann.hides("🇪");
 }
 
 #[test]

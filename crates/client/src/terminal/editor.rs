@@ -128,11 +128,6 @@ impl Editor {
         self.cursor == self.text.len()
     }
 
-    /// Whether there is a change to undo.
-    pub fn can_undo(&self) -> bool {
-        !self.changes.is_empty()
-    }
-
     /// Carries out a key. Enter makes a new line: saying the text is not the editor's business.
     pub fn key(&mut self, key: KeyEvent) -> Edited {
         let edits = self.edits;
@@ -174,7 +169,9 @@ impl Editor {
             }
             (KeyCode::Char('y'), true, _) => self.put_in_cut(),
             // Ctrl-_ reaches a program as Ctrl-7 from most terminals, and so does Ctrl-/.
-            (KeyCode::Char('_' | '7' | '/' | 'z'), true, _) => self.undo(),
+            (KeyCode::Char('_' | '7' | '/'), true, _) | (KeyCode::Char('z'), false, true) => {
+                self.undo()
+            }
             (KeyCode::Char('p'), true, _) => self.recall(self.at.saturating_sub(1)),
             (KeyCode::Char('n'), true, _) => self.recall(self.at + 1),
             (KeyCode::Up, ..) => self.step(last, -1),

@@ -123,7 +123,8 @@ pub const KEYS: &[Key] = &[
     key(&["Ctrl-W", "Alt-D"], "cut the word before or behind the cursor"),
     key(&["Ctrl-U", "Ctrl-K"], "cut the line before or behind the cursor"),
     key(&["Ctrl-Y"], "put in what was cut"),
-    key(&["Ctrl-_", "Ctrl-Z"], "undo; when nothing is left to undo, Ctrl-Z suspends chatty"),
+    key(&["Alt-Z", "Ctrl-_"], "undo"),
+    key(&["Ctrl-Z"], "suspend chatty; the shell's `fg` resumes it"),
     key(&["Alt-L"], "show the lines alone, to select text with the mouse; again: show all"),
     key(&["F1"], "what you can type here"),
     key(&["Ctrl-L"], "draw the screen anew"),
@@ -147,10 +148,14 @@ pub fn on_key(
     }
     let key = latin(key);
     let asked = std::mem::take(leaving);
+    let control = key.modifiers.contains(KeyModifiers::CONTROL);
+    // In every state, or the `fg` that the user types next would end up here.
+    if control && key.code == KeyCode::Char('z') {
+        return vec![Do::Suspend];
+    }
     if seen.open == Open::Jump {
         return vec![Do::Jump(JumpKey::of(key))];
     }
-    let control = key.modifiers.contains(KeyModifiers::CONTROL);
     let alt = key.modifiers.contains(KeyModifiers::ALT);
     let shift = key.modifiers.contains(KeyModifiers::SHIFT);
     let is_empty = editor.text().is_empty();
@@ -171,7 +176,6 @@ pub fn on_key(
         KeyCode::Char('l') if control => Do::Redraw,
         KeyCode::Char('l') if alt => Do::Sides,
         KeyCode::F(1) => Do::Help,
-        KeyCode::Char('z') if control && !editor.can_undo() => Do::Suspend,
         KeyCode::Char('a') if alt => Do::Act(Action::NextUnread),
         KeyCode::Char('u') if alt => Do::Scroll(Scroll::FirstNew),
         KeyCode::Char(digit @ '1'..='9') if alt => {
@@ -381,9 +385,12 @@ mod tests {
     }
 
     #[test]
-    fn ctrl_z_undoes_and_suspends_when_nothing_is_left_to_undo() {
+    fn ctrl_z_always_suspends_and_alt_z_undoes() {
         let draft = |text: &str| Do::Act(Action::SetDraft(text.to_owned()));
-        assert_eq!(press("", &["x", "Ctrl-Z", "Ctrl-Z"]), [draft("x"), draft(""), Do::Suspend]);
+        assert_eq!(press("", &["x", "Ctrl-Z", "Alt-Z"]), [draft("x"), Do::Suspend, draft("")]);
+        let seen = Seen { list: &[], open: Open::Jump };
+        let in_jump = on_key(event("Ctrl-Z"), &mut Editor::default(), seen, &mut Leaving::No);
+        assert_eq!(in_jump, [Do::Suspend]);
     }
 
     #[test]

@@ -84,7 +84,7 @@ fn draw_entry(sheet: &mut Sheet<'_>, row: Rect, at: usize, entry: &ConversationS
     } else {
         theme.soft
     };
-    sheet.drawn.hits.push((row, Hit::ConversationId(entry.id)));
+    sheet.drawn.hits.push((row, Hit::Conversation(entry.id)));
     if at < KEYS {
         sheet.text(row.x + 1, row.y, 1, &(at + 1).to_string(), theme.soft);
     }

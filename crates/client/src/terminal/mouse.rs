@@ -28,7 +28,7 @@ pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do
     let hits = drawn.hits.iter().filter(|(place, _)| within(place, event).is_some());
     let hit = hits.min_by_key(|(place, _)| u32::from(place.width) * u32::from(place.height));
     match hit.map(|(_, hit)| hit) {
-        Some(Hit::ConversationId(conv)) => go(*conv),
+        Some(Hit::Conversation(conv)) => go(*conv),
         Some(Hit::Found(at)) => vec![Do::Jump(JumpKey::Take(*at))],
         Some(Hit::Person(account)) => go(ConversationId::Person(*account)),
         Some(Hit::Link(link)) => vec![Do::Open(link.clone())],
@@ -80,7 +80,7 @@ mod tests {
     fn click(column: u16, row: u16, editor: &mut Editor) -> Vec<Do> {
         let link = "https://example.org/gale".to_owned();
         let hits = vec![
-            (rect(0, 1, 10, 1), Hit::ConversationId(DECK)),
+            (rect(0, 1, 10, 1), Hit::Conversation(DECK)),
             (rect(12, 1, 40, 2), Hit::Line(EntryId(7))),
             (rect(20, 2, 24, 1), Hit::Link(link)),
             (rect(12, 4, 40, 1), Hit::Newest),

@@ -129,7 +129,7 @@ pub enum New {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hit {
     /// A conversation.
-    ConversationId(ConversationId),
+    Conversation(ConversationId),
     /// That row of the list to jump from.
     Found(usize),
     /// A line.

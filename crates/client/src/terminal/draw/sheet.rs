@@ -124,6 +124,10 @@ impl<'a> Sheet<'a> {
         for below in x.saturating_add(1)..end {
             if let Some(cell) = self.buffer.cell_mut((below, y)) {
                 cell.reset();
+                if cluster.chars().nth(1).is_some() {
+                    // A terminal may show part of the cluster here. Differing from a blank gets the cell erased.
+                    cell.set_diff_option(CellDiffOption::AlwaysUpdate);
+                }
             }
         }
         let apart = cluster.chars().map(|c| c.width().unwrap_or_default()).sum::<usize>();
@@ -203,8 +207,17 @@ mod tests {
         assert_eq!(symbols(&buffer), ["a", "👍🏽", " ", "b", " ", " ", " ", " "]);
         assert_eq!(
             again.collect::<Vec<_>>(),
-            [false, false, false, true, true, false, false, false]
+            [false, false, true, true, true, false, false, false]
         );
+    }
+
+    #[test]
+    fn both_cells_of_a_flag_are_erased_and_neither_is_rewritten_while_it_stays() {
+        let flags = written(Theme::DARK, "🇩🇪🇩🇪", None);
+        let changed = |next: &Buffer| flags.diff_iter(next).map(|(x, ..)| x).collect::<Vec<u16>>();
+        assert_eq!(changed(&Buffer::empty(flags.area)), [0, 1, 2, 3]);
+        assert_eq!(changed(&written(Theme::DARK, "a", None)), [0, 1, 2, 3]);
+        assert!(changed(&flags).is_empty());
     }
 
     #[test]

@@ -89,12 +89,12 @@ fn a_line_is_cut_without_its_neighbours() {
 #[test]
 fn a_word_is_undone_as_one_and_a_cut_too() {
     let mut editor = typed("one two");
-    control(&mut editor, "uz");
+    control(&mut editor, "u_");
     assert_eq!(editor.text(), "one two");
     control(&mut editor, "7");
     assert_eq!(editor.text(), "one");
     control(&mut editor, "_");
-    assert_eq!((editor.text(), editor.can_undo()), ("", false));
+    assert_eq!((editor.text(), editor.changes.len()), ("", 0));
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_half_written_text_survives_when_an_older_one_is_said() {
 fn nothing_of_another_conversation_is_undone_into_this_one() {
     let mut editor = typed("secret");
     editor.set("draft");
-    control(&mut editor, "z");
+    control(&mut editor, "_");
     assert_eq!(editor.text(), "draft");
 }
 
@@ -204,8 +204,8 @@ fn a_line_with_a_password_is_not_undone() {
     for _ in 0..7 {
         press(&mut editor, KeyCode::Backspace);
     }
-    control(&mut editor, "zz");
-    assert_eq!((editor.text(), editor.can_undo()), ("/login ann", false));
+    control(&mut editor, "__");
+    assert_eq!((editor.text(), editor.changes.len()), ("/login ann", 0));
 }
 
 #[test]
