@@ -189,7 +189,8 @@ fn the_owner_looks_after_the_cluster_on_the_full_screen() {
         ("/people rooms", "den, 2 members"),
         ("/appoint bob as inviter", "bob may invite people now"),
         ("/link cluster 2", "whoever opens one of these within a week comes in"),
-        ("/appoint bob as owner", "the cluster belongs to bob now"),
+        ("/appoint bob as owner", "This transfers ownership of the cluster to bob"),
+        ("", "the cluster belongs to bob now"),
     ] {
         face.says(typed);
         face.shows(told);

@@ -25,7 +25,8 @@ impl View {
     pub(crate) fn act(&mut self, act: Action) {
         match act {
             Action::SetDraft(text) => self.set_draft(text),
-            Action::Submit => self.enter(),
+            Action::Submit => crate::confirm::submit(self),
+            Action::SubmitConfirmed => self.enter(),
             Action::RunCommand(text) => {
                 if let Some(front) = self.front {
                     let draft = self.draft().to_owned();
@@ -70,6 +71,11 @@ impl View {
         let said = match grammar::parse(&draft) {
             // `/away` alone, typed once more, ends it, as on IRC and in Slack.
             Said::Away(Some(why)) if why.is_empty() && self.away.is_some() => Said::Away(None),
+            // `#tea` alone opens a room from the list. Any other hashtag is a message.
+            Said::Hashtag(name) if self.conversations.contains_key(&self.room_called(&name)) => {
+                Said::Room(name)
+            }
+            Said::Hashtag(_) => Said::Text(draft.trim().to_owned()),
             said => said,
         };
         let Some(front) = self.front else {
@@ -126,7 +132,7 @@ impl View {
                     self.set_draft(draft.to_owned());
                 }
             }
-            Said::Room(name) => self.go_room(&name),
+            Said::Room(name) | Said::Hashtag(name) => self.go_room(&name),
             Said::Leave(None) => self.leave(front),
             Said::Leave(Some(name)) => self.leave(self.named(&name)),
             Said::Close => self.close(front),

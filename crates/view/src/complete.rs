@@ -82,9 +82,8 @@ mod tests {
     }
 
     #[test]
-    fn a_password_is_not_completed_and_the_name_before_it_is() {
-        assert_eq!(found("/login t"), ["Tom", "tea_lady"]);
-        for line in ["/login ann t", "/register ann my t", "/logni ann @t"] {
+    fn a_password_is_not_completed() {
+        for line in ["/login t", "/login ann t", "/register ann my t", "/logni ann @t"] {
             assert!(found(line).is_empty(), "{line}");
         }
     }

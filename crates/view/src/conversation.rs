@@ -34,6 +34,8 @@ pub(crate) struct Conversation {
     /// Why I may not write there; empty: I may.
     pub(crate) silence: String,
     pub(crate) draft: String,
+    /// Whether the user has been asked to confirm this draft.
+    pub(crate) is_confirming: bool,
     pub(crate) standing: Standing,
     /// How to open it. Somebody who wanted to join it while no server answered joins it as soon as one does.
     pub(crate) mode: Mode,
@@ -112,6 +114,7 @@ impl Conversation {
             rank: None,
             silence: String::new(),
             draft: String::new(),
+            is_confirming: false,
             standing: Standing::Listed,
             mode: Mode::Watch,
             is_made: false,

@@ -26,13 +26,15 @@ pub enum Said {
     Text(String),
     /// The same as an action or as a notice: `/me waves`.
     Marked(Manner, String),
-    /// Go to a room, and join it if need be: `/join tea`, or `#tea` alone.
+    /// Go to a room, and join it if need be: `/join tea`.
     Room(String),
+    /// `#tea` alone: opens that room if it is in the list, and is a message otherwise.
+    Hashtag(String),
     /// Leave the conversation in front, or that one.
     Leave(Option<String>),
     /// Close the conversation in front if it is one with somebody: `/q` or `/query` alone.
     Close,
-    /// Go to somebody, and say that to him if there is a text: `/msg`, `/query`, `/dm`, or `@name` alone.
+    /// Go to somebody, and say that to him if there is a text: `/msg`, `/query`, `/dm`.
     Person(String, Option<String>),
     /// Say that in another room, and go there: `/msg #tea hello`.
     In(String, String),
@@ -116,9 +118,11 @@ pub fn password_at(line: &str) -> Option<usize> {
     let near = || nearest(typed, words().map(|(word, _)| word)).and_then(known);
     let named = rest.trim_start().split_once(char::is_whitespace);
     let password = match (known(typed).or_else(near), named) {
-        _ if ["ns", NICKSERV].iter().any(|name| typed.eq_ignore_ascii_case(name)) => rest,
+        _ if is_irc_login(typed) => rest,
         (Some("password"), _) => rest,
         (Some("register" | "login"), Some((_, password))) => password,
+        // On IRC the password comes first, so a single word may be either.
+        (Some("register" | "login"), None) => rest,
         (Some("msg"), Some((name, words))) if is_nickserv(name) => words,
         _ => return None,
     };
@@ -128,8 +132,33 @@ pub fn password_at(line: &str) -> Option<usize> {
 /// On IRC, people tell this one their passwords. Here it is nobody, and anybody could take the name.
 const NICKSERV: &str = "nickserv";
 
+/// IRC commands that take a password. None of them exists here.
+const IRC_LOGINS: &[&str] = &[
+    NICKSERV,
+    "ns",
+    "chanserv",
+    "cs",
+    "identify",
+    "id",
+    "auth",
+    "authenticate",
+    "sasl",
+    "oper",
+    "ghost",
+    "recover",
+    "regain",
+    "setpass",
+];
+
+fn is_irc_login(typed: &str) -> bool {
+    IRC_LOGINS.iter().any(|name| typed.eq_ignore_ascii_case(name))
+        || nearest(typed, ["identify", NICKSERV].into_iter()).is_some()
+}
+
 fn is_nickserv(name: &str) -> bool {
-    name.trim_start_matches('@').trim_end_matches([':', ',']).eq_ignore_ascii_case(NICKSERV)
+    // Also `NickServ@services.example.org`.
+    let name = name.trim_start_matches('@').split('@').next().unwrap_or_default();
+    name.trim_end_matches([':', ',']).eq_ignore_ascii_case(NICKSERV)
 }
 
 /// The answer to a line that is no command, but may have a password in it.
@@ -146,28 +175,15 @@ pub fn parse(line: &str) -> Said {
         Some(after) => after_slash(after)
             .or_else(|| password_at(bare).map(|_| Said::Wrong(PERHAPS_A_PASSWORD.to_owned()))),
         None if bare.is_empty() => Some(Said::Nothing),
-        None => name_alone(bare.trim_end_matches(is_invisible)),
+        None => hashtag(bare.trim_end_matches(is_invisible)),
     };
     said.unwrap_or_else(|| Said::Text(line.trim_start_matches(['\r', '\n']).to_owned()))
 }
 
-/// `#room` or `@name`, and nothing else: go there.
-fn name_alone(bare: &str) -> Option<Said> {
-    let is_name = |name: &&str| {
-        let is_odd = |c: char| c.is_ascii_punctuation() && c != '_';
-        // `@bob?` calls him, and `#!/bin/sh` is no room.
-        !name.is_empty()
-            && !name.contains(is_invisible)
-            && !name.starts_with(is_odd)
-            && !name.ends_with(['?', '!', '.', ',', ':', ';'])
-    };
-    if let Some(room) = bare.strip_prefix('#').filter(is_name) {
-        // `#1234` is the number of an issue or the like.
-        let is_number = room.chars().all(|c| c.is_ascii_digit());
-        return (!is_number).then(|| Said::Room(room.to_owned()));
-    }
-    let person = bare.strip_prefix('@').filter(is_name)?;
-    Some(Said::Person(person.to_owned(), None))
+/// `#name` and nothing else, if it could be the name of a room.
+fn hashtag(bare: &str) -> Option<Said> {
+    let name = bare.strip_prefix('#').filter(|name| !name.is_empty())?;
+    (!name.contains(is_invisible)).then(|| Said::Hashtag(name.to_owned()))
 }
 
 /// What a line says that begins with a slash; `None`: it is a text, slash and all.
@@ -288,6 +304,8 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         "password" | "devices" | "logout" | "whois" | "unsuspend" | "free" | "appoint" => {
             Said::Errand(errands::read(command, rest)?)
         }
+        // The usual error would repeat the word, which may be a password.
+        "register" | "login" if first.starts_with('#') => return Err(incomplete(command)),
         "register" => Said::Register(person(command, first)?, some(more).map(Secret::new)),
         "login" => Said::Login(person(command, first)?, some(more).map(Secret::new)),
         "own" => Said::Own(some(rest).ok_or_else(|| incomplete(command))?),

@@ -21,6 +21,7 @@ mod kept;
 pub mod trouble;
 pub mod view;
 mod act;
+pub mod confirm;
 mod asked;
 mod pages;
 mod saying;

@@ -192,7 +192,7 @@ impl View {
     }
 
     /// Whether everybody may read there, as far as that is known.
-    fn is_open(&self, conv: ConversationId) -> bool {
+    pub(crate) fn is_open(&self, conv: ConversationId) -> bool {
         let rules = self.conversations.get(&conv).and_then(|conversation| conversation.rules);
         rules.is_some_and(|rules| rules.door == Door::Open)
     }

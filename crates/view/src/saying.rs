@@ -154,6 +154,11 @@ impl View {
     }
 }
 
+/// The number of messages that a text becomes; `None` if it is too long to send.
+pub(crate) fn message_count(text: &str) -> Option<usize> {
+    pieces(text, PIECES_MAX).map(|pieces| pieces.len())
+}
+
 /// A text in as many messages as it needs, cut at ends of lines or between words if possible; `None` if they would be
 /// too many.
 fn pieces(text: &str, most: usize) -> Option<Vec<String>> {

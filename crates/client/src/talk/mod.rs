@@ -18,9 +18,11 @@ use std::time::Duration;
 
 use chatty_client::{Chat, Cluster, Direct, Events};
 use chatty_core::event::TEXT_BYTES_MAX;
+use chatty_view::grammar::password_at;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
+use unicode_width::UnicodeWidthStr as _;
 
 use crate::Trouble;
 use crate::args::{Answers, Args};
@@ -139,6 +141,9 @@ async fn talk(
             line = input.recv(), if reads => {
                 let goes_on = match line.transpose()? {
                     Some(Ok(line)) => {
+                        if reader == Reader::Person && password_at(&line).is_some() {
+                            erase_echo(&line)?;
+                        }
                         let said = match reader {
                             Reader::Person => words::typed(&line),
                             Reader::Program => words::parse(&line),
@@ -217,6 +222,16 @@ impl Ends {
             _ = hangup => None,
         }
     }
+}
+
+/// Erases a line that the user has just entered. The terminal echoes it before this program can read it.
+fn erase_echo(line: &str) -> Result<(), Trouble> {
+    let columns = crossterm::terminal::size().map_or(0, |(columns, _)| usize::from(columns));
+    if columns == 0 || std::env::var("TERM").is_ok_and(|term| term == "dumb") {
+        return Ok(());
+    }
+    // Move up over the line's rows, then erase to the end of the screen.
+    out::print(&format!("\x1b[{}F\x1b[J(hidden)", line.width().div_ceil(columns)))
 }
 
 fn print(talker: &mut Talker) -> Result<(), Trouble> {

@@ -99,6 +99,8 @@ pub struct Talker {
     /// Direct messages that a program was shown.
     pub marks: Marks,
     reading: Reading,
+    /// An irreversible command that runs if it is entered again next.
+    unconfirmed: Option<chatty_view::grammar::Said>,
 }
 
 impl Talker {
@@ -130,6 +132,7 @@ impl Talker {
             late: Late::default(),
             outage: Outage::default(),
             marks: Marks::default(),
+            unconfirmed: None,
             reading: Reading::new(Instant::now()),
         }
     }

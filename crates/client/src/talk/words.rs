@@ -1,7 +1,7 @@
 //! What a line says: a command or a message.
 //!
 //! Scripts rely on this grammar, so it is not that of the other faces (`chatty_view::grammar`). There `#tea`
-//! alone goes to a room and `/etc` is a text, blanks at the end of a line are cut off, there is no
+//! alone may open a room and `/etc` is a text, blanks at the end of a line are cut off, there is no
 //! `/history`, and no [`Said::Astray`], after which a script's next lines must not be said elsewhere.
 //!
 //! A person who types here has their words for looking after rooms, too ([`typed`]): no script ever had an answer to

@@ -27,7 +27,7 @@ users: Array<UserSummary>,
 rooms: Array<RoomSummary>,
 };
 
-export type Action = { "set_draft": string } | "submit"
+export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
   | { "run_command": string }
   | { "account": AccountAction }
   | { "open": ConversationId }

@@ -196,7 +196,7 @@ const INSTEAD: &[(&[&str], &str)] = &[
         &["server", "connect", "reconnect", "disconnect"],
         "chatty finds a living server by itself; /status shows them",
     ),
-    (&["nickserv", "ns"], "/login NAME PASS brings you to your account"),
+    (super::IRC_LOGINS, "/login NAME PASS brings you to your account"),
     (
         &["lastlog", "search", "find", "grep"],
         "PgUp looks back, and `chatty history ROOM` prints a room to be searched",

@@ -140,7 +140,7 @@ fn a_password_is_no_text_whatever_follows_it_and_is_found_while_it_is_typed() {
     assert_eq!(shown("/login ann corr"), Some("/login ann "));
     assert_eq!(shown(" /LOGIN  ann  c"), Some(" /LOGIN  ann  "));
     assert_eq!(shown("/logni ann corr"), Some("/logni ann "), "misspelt");
-    assert_eq!(["/login ann", "/msg ann hi you", "login ann corr", "/"].map(shown), [None; 4]);
+    assert_eq!(["/login", "/msg ann hi you", "login ann corr", "/"].map(shown), [None; 4]);
     assert_eq!(shown("//login is a command"), None);
 }
 
@@ -153,6 +153,12 @@ fn a_password_is_found_behind_every_word_that_takes_one() {
         ("/msg NickServ identify correct", "/msg NickServ "),
         ("/q @nickserv: identify correct", "/q @nickserv: "),
         ("/ns identify correct", "/ns "),
+        ("/identify correct", "/identify "),
+        ("/Indentify ann correct", "/Indentify "),
+        ("/id correct", "/id "),
+        ("/auth ann correct", "/auth "),
+        ("/oper ann correct", "/oper "),
+        ("/msg NickServ@services identify correct", "/msg NickServ@services "),
     ] {
         assert_eq!(password_at(line).map(|at| &line[..at]), Some(shown));
         assert!(matches!(parse(line), Said::Errand(Errand::Password(_)) | Said::Wrong(_)));
@@ -160,6 +166,14 @@ fn a_password_is_found_behind_every_word_that_takes_one() {
     let told = "there is no /nickserv: /login NAME PASS brings you to your account.";
     assert_eq!(wrong("/msg nickserv identify correct"), told);
     assert_eq!(["/password", "/msg ns hello", "/logout laptop"].map(password_at), [None; 3]);
+}
+
+#[test]
+fn a_single_word_after_register_or_login_is_treated_as_a_password() {
+    for command in ["/register ", "/signup ", "/login ", "/signin "] {
+        assert_eq!(password_at(&format!("{command}hunter2")), Some(command.len()));
+        assert!(!wrong(&format!("{command}#hunter2")).contains("hunter2"));
+    }
 }
 
 #[test]
@@ -187,10 +201,9 @@ fn a_command_may_come_in_capitals_and_with_marks_that_nobody_sees() {
 }
 
 #[test]
-fn a_room_or_a_name_alone_is_gone_to() {
-    assert_eq!(parse("#tea "), Said::Room("tea".into()));
-    assert_eq!(parse("@bob\r"), Said::Person("bob".into(), None));
-    for line in ["#tea is a room", "#tea?", "#1234", "#!/bin/sh", "#", "@bob!", "@bob\nhi", "@"] {
+fn a_hashtag_alone_may_be_a_room_and_a_mention_alone_is_a_message() {
+    assert_eq!(parse("#tea "), Said::Hashtag("tea".into()));
+    for line in ["#tea is a room", "#", "@bob", "@bob!", "@bob\nhi", "@"] {
         assert_eq!(parse(line), text(line));
     }
 }

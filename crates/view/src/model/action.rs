@@ -12,9 +12,12 @@ use super::{AccountAction, ConversationId, EntryId};
 pub enum Action {
     /// Replaces the draft of the active conversation with the composer's text.
     SetDraft(String),
-    /// Sends the draft, or runs it if it is a command.
+    /// Sends the draft, or runs it if it is a command. If it is very long or can't be undone, asks for confirmation
+    /// instead; submitting the same draft again confirms.
     Submit,
-    /// Handles this text as if it had been submitted, and leaves the draft unchanged.
+    /// Like [`Self::Submit`], but never asks.
+    SubmitConfirmed,
+    /// Handles this text as if it had been submitted and confirmed, and leaves the draft unchanged.
     RunCommand(String),
     /// Changes or loads account data. The result appears in [`View::account`](crate::View::account).
     Account(AccountAction),

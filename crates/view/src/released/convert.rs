@@ -23,7 +23,8 @@ impl From<Act> for Action {
     fn from(act: Act) -> Self {
         match act {
             Act::Draft(text) => Self::SetDraft(text),
-            Act::Enter => Self::Submit,
+            // The release never asked, and a program would not expect the question.
+            Act::Enter => Self::SubmitConfirmed,
             Act::Run(text) => Self::RunCommand(text),
             Act::Settle(affair) => Self::Account(affair.into()),
             Act::Go(id) => Self::Open(id),

@@ -116,7 +116,7 @@ impl View {
             let half = here.and_then(|here| self.conversations.get_mut(&here));
             let half = half.map(|conversation| std::mem::take(&mut conversation.draft));
             self.set_draft(line);
-            self.enter();
+            crate::confirm::submit(self);
             if let Some(conversation) = here.and_then(|here| self.conversations.get_mut(&here)) {
                 let unsaid = std::mem::replace(&mut conversation.draft, half.unwrap_or_default());
                 self.add_to_draft(unsaid);

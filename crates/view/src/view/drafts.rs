@@ -31,7 +31,10 @@ impl View {
             return;
         }
         let conversation = self.front.and_then(|front| self.conversations.get_mut(&front));
-        let draft = conversation.map_or(&mut self.homeless, |conversation| &mut conversation.draft);
+        let draft = conversation.map_or(&mut self.homeless, |conversation| {
+            conversation.is_confirming &= conversation.draft == text;
+            &mut conversation.draft
+        });
         if *draft != text {
             *draft = text;
             self.keep_later();

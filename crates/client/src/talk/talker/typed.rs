@@ -6,7 +6,7 @@ use std::time::Instant;
 use chatty_client::{Failure, Target, safe};
 use chatty_core::event::Rank;
 use chatty_core::session::id_and_name;
-use chatty_view::grammar;
+use chatty_view::{confirm, grammar};
 
 use super::{Outcome, Talker};
 use crate::out;
@@ -23,8 +23,17 @@ impl Talker {
     pub fn said(&mut self, said: Said) -> bool {
         self.reading.typed(Instant::now());
         let chat = self.chat.clone();
+        let unconfirmed = self.unconfirmed.take();
         match said {
             Said::Nothing => {}
+            Said::Also(command)
+                if unconfirmed.as_ref() != Some(&command)
+                    && let Some(warning) = confirm::irreversible(&command) =>
+            {
+                let warning = safe::one_line(&warning);
+                self.line(alarm(format!("{warning} Enter the same command again to confirm.")));
+                self.unconfirmed = Some(command);
+            }
             Said::Quit => return false,
             Said::Wrong(why) | Said::Astray(why) => self.line(alarm(why)),
             Said::Help => self.help(words::HELP),

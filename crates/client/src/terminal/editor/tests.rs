@@ -165,7 +165,7 @@ fn a_password_is_dots_in_the_same_rows_with_the_cursor_behind_them() {
     // Neither blanks nor wide signs show in it.
     let narrow = rows(&["/login ", "ann ", "••••••••", "•"]);
     assert_eq!(editor.view(9, 5), (narrow, (1, 3)));
-    assert_eq!(typed("/login ann").view(80, 5).0, rows(&["/login ann"]));
+    assert_eq!(typed("/register s3cret").view(80, 5).0, rows(&["/register ••••••"]));
     assert_eq!(typed("/password a b").view(80, 5).0, rows(&["/password •••"]));
 }
 
@@ -184,7 +184,13 @@ fn a_click_and_the_arrows_go_to_a_place_in_the_password() {
 fn a_line_with_a_password_is_in_no_history() {
     let mut editor = typed("hello");
     editor.finish();
-    for line in ["/login ann s3cret", "/logni ann s3cret", "/password s3cret horse"] {
+    for line in [
+        "/login ann s3cret",
+        "/logni ann s3cret",
+        "/register s3cret",
+        "/identify s3cret",
+        "/password s3cret horse",
+    ] {
         editor.insert(line);
         editor.finish();
         control(&mut editor, "p");

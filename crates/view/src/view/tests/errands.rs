@@ -16,6 +16,16 @@ use chatty_core::id::DeviceId;
 use super::*;
 use crate::model::{AccountAction, RequestStatus};
 
+mod confirm;
+
+impl Face {
+    /// Submits a command, and confirms it.
+    fn confirms(&mut self, text: &str) {
+        self.act(Action::SetDraft(text.into()));
+        self.act(Action::SubmitConfirmed);
+    }
+}
+
 fn begun() -> Face {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
@@ -95,7 +105,7 @@ fn the_owner_lets_somebody_come_again_and_frees_a_name() {
     let suspend = Suspend { account: COOK, term: Term::Over, reason: String::new() };
     assert_eq!(face.asked::<Suspend>(), [suspend]);
     assert_eq!(answer(&face), "cook may come again");
-    face.types("/free cook");
+    face.confirms("/free cook");
     assert_eq!(face.asked::<FreeName>(), [FreeName { account: COOK }]);
     assert_eq!(answer(&face), "anybody can be called cook now");
 }
@@ -131,10 +141,10 @@ fn the_owner_is_told_all_rooms_and_first_those_that_nobody_looks_after() {
 #[test]
 fn the_owner_deletes_a_room_that_is_not_in_his_list_and_nobody_else_does() {
     let mut face = begun();
-    face.types("/delete old");
+    face.confirms("/delete old");
     assert_eq!(answer(&face), "that is not in your list; go there first");
     face.places = vec![place(2, "Old", 0, 0)];
-    face.types("/delete old");
+    face.confirms("/delete old");
     assert_eq!(answer(&face), "no", "his server is asked, and this one lets nobody do that");
 }
 
@@ -146,7 +156,7 @@ fn the_owner_lets_somebody_invite_people_and_hands_the_cluster_over() {
         ("member", Rank::Member, "cook may not invite people to the cluster any more"),
         ("owner", Rank::Founder, "the cluster belongs to cook now"),
     ] {
-        face.types(&format!("/appoint cook as {typed}"));
+        face.confirms(&format!("/appoint cook as {typed}"));
         assert_eq!(answer(&face), told);
         let office = Appoint { room: RoomId::cluster(), account: COOK, rank };
         assert_eq!(face.asked::<Appoint>().pop(), Some(office));
@@ -176,7 +186,7 @@ fn what_is_done_to_another_room_is_told_where_it_was_typed() {
     face.types("/mute galley");
     let muted = "galley is muted on all your devices: only your name calls you there";
     assert_eq!(answer(&face), muted);
-    face.types("/delete galley");
+    face.confirms("/delete galley");
     assert_eq!(answer(&face), "no");
 }
 
@@ -256,7 +266,7 @@ fn somebody_is_let_into_the_room_that_was_named() {
 #[test]
 fn whoever_opens_a_room_is_told_that_its_old_lines_are_open_too() {
     let mut face = begun();
-    face.types("/room open");
+    face.confirms("/room open");
     assert!(answer(&face).starts_with("everybody can read now what was said here before, too"));
     let lines = face.lines().len();
     face.types("/room hidden");

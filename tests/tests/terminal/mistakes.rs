@@ -1,0 +1,86 @@
+//! Input that is easy to enter by mistake, on the full screen and with `--plain`.
+
+use super::*;
+
+fn plain(person: &Person) -> Terminal {
+    let session = Terminal::run(&person.command(&["--plain"]));
+    session.shows("/join ROOM to begin");
+    session
+}
+
+fn rooms(person: &Person) -> Vec<String> {
+    person.ok(&["rooms"]).iter().filter_map(|room| room["room"].as_str().map(Into::into)).collect()
+}
+
+#[test]
+fn a_long_paste_is_sent_only_after_a_second_enter() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (opened(&cluster.person("ann")), cluster.person("bob"));
+    let paste = format!("{}\nthe end", "word ".repeat(14_000));
+    ann.pastes(&paste);
+    ann.press("Enter");
+    ann.shows("will be sent as 5 messages");
+    ann.shows("▏the end");
+    assert_eq!(bob.reads("lobby").len(), 0);
+    ann.press("Enter");
+    ann.shows(LOBBY);
+    leave(ann);
+    assert_eq!(bob.reads("lobby").len(), 5);
+}
+
+#[test]
+fn a_lone_hashtag_and_a_lone_mention_are_messages() {
+    let cluster = TestCluster::up(1);
+    let eve = cluster.person("eve");
+    eve.ok(&["join", "lobby"]);
+    let ann = opened(&cluster.person("ann"));
+    ann.says("#hashtag");
+    ann.says("@eve");
+    leave(ann);
+    assert_eq!(eve.reads("lobby"), ["#hashtag", "@eve"]);
+    assert_eq!(rooms(&eve), ["lobby"]);
+}
+
+#[test]
+fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
+    let cluster = TestCluster::up(1);
+    let ann = opened(&cluster.person("ann"));
+    ann.says("Good evening.");
+    for (command, error) in
+        [("/identify", "there is no /identify"), ("/register", "first the name")]
+    {
+        ann.types(&format!("{command} hunter2"));
+        ann.shows(&format!("▏{command} •••••••"));
+        ann.press("Enter");
+        ann.shows(error);
+        ann.press("C-u");
+        ann.press("Up");
+        ann.shows("▏Good evening.");
+        assert!(!ann.screen().contains("hunter2"), "{}", ann.screen());
+        ann.press("C-c");
+    }
+    leave(ann);
+}
+
+#[test]
+fn plain_mode_erases_a_password_from_the_screen() {
+    let cluster = TestCluster::up(1);
+    let ann = plain(&cluster.person("ann"));
+    ann.says(&format!("/identify {}", "hunter2 ".repeat(20)));
+    ann.shows("a password would stand on the screen here");
+    let screen = ann.screen();
+    assert!(!screen.contains("hunter2") && screen.contains("/join ROOM to begin"), "{screen}");
+}
+
+#[test]
+fn plain_mode_deletes_a_room_only_when_the_command_is_repeated() {
+    let cluster = TestCluster::up(1);
+    let person = cluster.person("ann");
+    person.ok(&["new", "tea"]);
+    let ann = plain(&person);
+    ann.says("/delete tea");
+    ann.shows("This deletes tea and all its messages");
+    assert_eq!(rooms(&person), ["tea"]);
+    ann.says("/delete tea");
+    ann.shows("tea is deleted");
+}
