@@ -22,14 +22,14 @@ export class Machine {
     free(): void;
     [Symbol.dispose](): void;
     /**
-     * The person did something: an `Act` as JSON.
+     * The person did something: an `Action` as JSON.
      *
      * # Errors
      * It is none.
      */
     act(now_ms: number, json: string): void;
     /**
-     * The person's `Affairs` as JSON.
+     * The person's `AccountState` as JSON.
      *
      * # Errors
      * None that plain data could have.
@@ -83,7 +83,7 @@ export class Machine {
      */
     seen(now_ms: number): void;
     /**
-     * A `Screen` for a `Look`, both as JSON.
+     * A `Snapshot` for a `Viewport`, both as JSON.
      *
      * # Errors
      * It is none.

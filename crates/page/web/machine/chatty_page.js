@@ -15,7 +15,7 @@ export class Machine {
         wasm.__wbg_machine_free(ptr, 0);
     }
     /**
-     * The person did something: an `Act` as JSON.
+     * The person did something: an `Action` as JSON.
      *
      * # Errors
      * It is none.
@@ -32,7 +32,7 @@ export class Machine {
         }
     }
     /**
-     * The person's `Affairs` as JSON.
+     * The person's `AccountState` as JSON.
      *
      * # Errors
      * None that plain data could have.
@@ -191,7 +191,7 @@ export class Machine {
         wasm.machine_seen(this.__wbg_ptr, now_ms);
     }
     /**
-     * A `Screen` for a `Look`, both as JSON.
+     * A `Snapshot` for a `Viewport`, both as JSON.
      *
      * # Errors
      * It is none.
@@ -263,7 +263,7 @@ function __wbg_get_imports() {
         __wbg___wbindgen_throw_4c88d8bf264fd984: function(arg0, arg1) {
             throw new Error(getStringFromWasm0(arg0, arg1));
         },
-        __wbg_error_35c9147c6b4ae2ba: function(arg0, arg1) {
+        __wbg_error_4426ea095073d8a0: function(arg0, arg1) {
             console.error(getStringFromWasm0(arg0, arg1));
         },
         __wbg_length_186163212ffe79c3: function(arg0) {
