@@ -61,6 +61,7 @@ mod shown;
 mod bc1c0b14 {
     mod client;
     mod core_types;
+    mod face;
 }
 
 /// The bot of the library's documentation; it keeps its account in a file, and leaves when told to.
