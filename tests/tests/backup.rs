@@ -141,3 +141,32 @@ fn what_root_does_to_the_data_of_a_stopped_server_leaves_it_to_its_user() {
     let others = others.expect("find runs").stdout;
     assert_eq!(String::from_utf8_lossy(&others), "", "files that the service cannot write");
 }
+
+#[test]
+fn a_backup_on_standard_output_contains_nothing_else_and_can_be_restored() {
+    let cluster = TestCluster::up(1);
+    cluster.person("ann").say(ROOM, "hello");
+    let (config, file) = (cluster.server("s1").config(), cluster.folder().join("backup"));
+    // What /dev/stdout is.
+    let alias = cluster.folder().join("stdout");
+    std::os::unix::fs::symlink("/proc/self/fd/1", &alias).expect("the folder is writable");
+
+    // First from the running server, then from the stopped one.
+    for out in ["-", path(&alias)] {
+        let done = cluster.operate(&["backup", "--config", path(&config), "--out", out]);
+        let summary = String::from_utf8_lossy(&done.stderr);
+        assert!(done.status.success(), "{summary}");
+        assert!(summary.contains(&format!("logs, {} bytes", done.stdout.len())), "{summary}");
+        fs::write(&file, done.stdout).expect("the folder is writable");
+        cluster.ok(&["down"]);
+    }
+
+    fs::remove_dir_all(cluster.server("s1").data()).expect("the disk is lost");
+    let dir = cluster.dir();
+    let restore =
+        |from| cluster.operate_on("s1", "restore", &["--from", from, "--dir", path(&dir)]);
+    assert!(restore("-").unwrap_err().contains("save it to one first"));
+    restore(path(&file)).expect("it is restored");
+    cluster.start_all();
+    assert_eq!(cluster.history("s1", ROOM).len(), 1);
+}

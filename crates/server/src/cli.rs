@@ -8,7 +8,7 @@ use chatty_core::session::ServerAddr;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
 
-use crate::backup::Summary;
+use crate::backup::{Destination, Summary};
 use crate::control::{AskError, Otherwise};
 use crate::init::{self, Cluster, InitError, Wanted};
 use crate::run::{self, RunError};
@@ -105,12 +105,13 @@ enum Command {
         #[arg(long)]
         force: bool,
     },
-    /// Write all data of a server, running or not, to a file.
+    /// Write all data of a server, running or not, to a file or to standard output.
     Backup {
         /// Its configuration file.
         #[arg(long)]
         config: PathBuf,
-        /// The file to write. One that is there is replaced only by a whole backup.
+        /// The file to write, or - for standard output. An existing file is replaced only by a complete backup.
+        /// Symbolic links are followed.
         #[arg(long)]
         out: PathBuf,
     },
@@ -378,8 +379,15 @@ fn drain(config: &Path, limit: Duration, otherwise: Otherwise) -> Done {
 
 fn backup(config: &Path, out: &Path) -> Done {
     let config = config::load(config)?;
-    let Summary { events, logs, bytes, .. } = backup::backup(&config, out)?;
-    Ok(say(format!("{}: {events} events of {logs} logs, {bytes} bytes", out.display()))?)
+    let out = Destination::open(out)?;
+    let Summary { events, logs, bytes, .. } = backup::backup(&config, &out)?;
+    let summary =
+        format!("{}: {events} events of {logs} logs, {bytes} bytes", out.name().display());
+    if out.is_standard_output() {
+        tell(summary);
+        return Ok(());
+    }
+    Ok(say(summary)?)
 }
 
 fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> Done {

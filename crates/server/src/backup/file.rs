@@ -1,9 +1,8 @@
 //! The file: writing it whole, reading it with suspicion.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufReader, BufWriter, ErrorKind, Read, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::File;
+use std::io::{BufReader, ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use chatty_core::event::Body;
@@ -11,7 +10,7 @@ use chatty_core::id::{Generation, Log, ServerId, Slot};
 use chatty_core::store::{Entry, Walk};
 
 use super::{BackupError, MAGIC, MAGIC_CHANGES, Record, Source};
-use crate::files::{self, FileError};
+use crate::files::FileError;
 
 /// The most bytes that a record may have: a piece and one event more, with room for what they are wrapped in.
 const RECORD_BYTES_MAX: u32 = 1024 * 1024;
@@ -45,45 +44,6 @@ impl<T: FnMut(Vec<u8>) -> bool> Sealed<T> {
         let hash = *self.hasher.finalize().as_bytes();
         self.put(&Record::End { events, hash });
     }
-}
-
-/// Writes a file beside `out`, checks it, and puts it in `out`'s place.
-pub(super) fn save(
-    out: &Path,
-    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
-) -> Result<Summary, BackupError> {
-    if out.is_dir() {
-        // Otherwise this would show only once all is written, beside that folder.
-        let why = io::Error::new(ErrorKind::IsADirectory, "it is a folder; name a file in it");
-        return Err(FileError::new(out, "writing")(why).into());
-    }
-    let mut name = out.file_name().unwrap_or_default().to_owned();
-    name.push(".part");
-    let part = out.with_file_name(name);
-    let made = save_part(&part, write).and_then(|()| verify(&part)).and_then(|summary| {
-        let renamed = fs::rename(&part, out).and_then(|()| files::sync_name(out));
-        renamed.map_err(FileError::new(out, "renaming"))?;
-        Ok(summary)
-    });
-    if made.is_err() {
-        // Nobody needs a part.
-        let _ = fs::remove_file(&part);
-    }
-    made
-}
-
-fn save_part(
-    part: &Path,
-    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
-) -> Result<(), BackupError> {
-    let failed = |source| FileError::new(part, "writing")(source);
-    // It holds everybody's messages.
-    let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(part);
-    let mut file = BufWriter::new(file.map_err(failed)?);
-    write(&mut file).map_err(failed)?;
-    let file = file.into_inner().map_err(|error| failed(error.into_error()))?;
-    file.sync_all().map_err(failed)?;
-    Ok(())
 }
 
 /// What a whole backup holds.

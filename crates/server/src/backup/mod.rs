@@ -10,12 +10,13 @@
 //! What is derived from events (timelines, names, digests) is made anew by a restore. The logs are
 //! cut at one moment: all that was durable when the backup began, nothing that came later.
 
+mod destination;
 mod file;
 mod restore;
 mod room;
 
 use std::io::{self, Write as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -39,6 +40,7 @@ use crate::wall::unix_ms;
 use file::Sealed;
 use room::Sparing;
 
+pub use destination::Destination;
 pub use file::{Summary, verify, verify_from};
 pub use restore::restore;
 
@@ -91,6 +93,12 @@ pub enum BackupError {
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
+    /// It is a pipe or a device, and a restore reads its backup twice.
+    #[error("{}: a backup is restored from a regular file; save it to one first", file.display())]
+    NotAFile {
+        /// What was named.
+        file: PathBuf,
+    },
     /// It is something else.
     #[error("{}: this is no backup of chatty", file.display())]
     NotABackup {
@@ -246,22 +254,22 @@ fn pieces<T: FnMut(Vec<u8>) -> bool>(
     Ok(())
 }
 
-/// Writes a backup of a server, running or not, to a file; replaces a file that is there only by a
-/// whole backup.
+/// Writes a backup of a server, running or not, to a file or a stream. An existing file is replaced only by a
+/// complete backup.
 ///
 /// # Errors
 /// See [`BackupError`].
-pub fn backup(config: &Config, out: &Path) -> Result<Summary, BackupError> {
+pub fn backup(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
     match control::backup(config) {
         Ok(mut bytes) => {
-            file::save(out, |to| io::copy(&mut bytes, &mut Sparing::new(config, out, to)).map(drop))
+            out.save(|to| io::copy(&mut bytes, &mut Sparing::new(config, out, to)).map(drop))
         }
         Err(AskError::NotRunning { .. }) => backup_stopped(config, out),
         Err(error) => Err(error.into()),
     }
 }
 
-fn backup_stopped(config: &Config, out: &Path) -> Result<Summary, BackupError> {
+fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
     let proof = credentials::load(config).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
     // Taking the folder would make one, which then is not empty for a restore.
@@ -280,7 +288,7 @@ fn backup_stopped(config: &Config, out: &Path) -> Result<Summary, BackupError> {
         slot: proof.identity.slot,
         server: proof.identity.server,
     };
-    file::save(out, |to| {
+    out.save(|to| {
         let mut to = Sparing::new(config, out, to);
         let mut failed = Ok(());
         produce(&store.reader(), source, &held, |bytes| {

@@ -37,6 +37,9 @@ pub fn restore(
     from: &Path,
     cluster_dir: Option<&Path>,
 ) -> Result<Summary, BackupError> {
+    if fs::metadata(from).map_or(from == Path::new("-"), |found| !found.is_file()) {
+        return Err(BackupError::NotAFile { file: from.to_owned() });
+    }
     let summary = verify(from)?;
     data_dir::check_free(&config.data).map_err(CheckError::from)?;
     check_empty(&config.data)?;

@@ -4,8 +4,8 @@
 use std::fs;
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
 
+use super::Destination;
 use crate::config::Config;
 
 /// What the file system may need for a file beyond its bytes.
@@ -20,10 +20,10 @@ pub(super) struct Sparing<'a> {
 }
 
 impl<'a> Sparing<'a> {
-    /// Of that server, to the file `out`.
-    pub(super) fn new(config: &'a Config, out: &Path, to: &'a mut dyn Write) -> Self {
-        let volume = |path: &Path| fs::metadata(path).map(|found| found.dev()).ok();
-        let is_beside = volume(&config.data) == volume(&out.with_file_name("."));
+    /// Of that server, to `out`.
+    pub(super) fn new(config: &'a Config, out: &Destination, to: &'a mut dyn Write) -> Self {
+        let is_beside =
+            fs::metadata(&config.data).is_ok_and(|data| out.volume() == Some(data.dev()));
         Self { to, config, is_beside }
     }
 

@@ -1,4 +1,6 @@
 use std::fs;
+use std::os::unix::fs::{FileTypeExt as _, symlink};
+use std::path::Path;
 
 use chatty_core::event::{Body, Msg};
 use chatty_core::id::{AccountId, Mid, Origin, RoomId};
@@ -49,7 +51,7 @@ fn store(dir: &Path, count: u64) -> (FjallStore, Held) {
 }
 
 fn save(store: &FjallStore, held: &Held, out: &Path) -> Result<Summary, BackupError> {
-    file::save(out, |to| {
+    Destination::open(out)?.save(|to| {
         let mut done = Ok(());
         produce(&store.reader(), source(), held, |bytes| {
             done = to.write_all(&bytes);
@@ -147,7 +149,7 @@ fn what_cannot_be_read_whole_replaces_no_backup() {
 #[test]
 fn a_folder_in_the_place_of_a_file_is_told_before_anything_is_written() {
     let dir = TempDir::new().unwrap();
-    let error = file::save(dir.path(), |_| panic!("it is written")).unwrap_err();
+    let error = Destination::open(dir.path()).unwrap_err();
     assert!(error.to_string().ends_with("it is a folder; name a file in it"), "{error}");
 }
 
@@ -161,11 +163,13 @@ fn a_restore_for_a_server_of_another_cluster_takes_no_certificate_from_a_server_
     let (store, held) = store(&dir.path().join("db"), 3);
     let (out, folder) = (dir.path().join("backup"), dir.path().join("here"));
     let source = Source { cluster: init::cluster_id(&folder).unwrap(), ..source() };
-    file::save(&out, |to| {
-        produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
-        Ok(())
-    })
-    .unwrap();
+    Destination::open(&out)
+        .unwrap()
+        .save(|to| {
+            produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
+            Ok(())
+        })
+        .unwrap();
     let before = fs::read_to_string(here.cert()).unwrap();
 
     let config = config::load(&there.config()).unwrap();
@@ -184,12 +188,14 @@ fn a_restore_under_the_old_identity_is_refused_and_leaves_what_tells_of_the_lost
     let Identity { cluster, slot, server, .. } = credentials::load(&config).unwrap().identity;
     let (store, held) = store(&dir.path().join("db"), 3);
     let out = dir.path().join("backup");
-    file::save(&out, |to| {
-        let source = Source { cluster, slot, server };
-        produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
-        Ok(())
-    })
-    .unwrap();
+    Destination::open(&out)
+        .unwrap()
+        .save(|to| {
+            let source = Source { cluster, slot, server };
+            produce(&store.reader(), source, &held, |bytes| to.write_all(&bytes).is_ok());
+            Ok(())
+        })
+        .unwrap();
     // Somebody has deleted the database alone.
     let high = config.data.join("db.high");
     fs::write(&high, "3 events").unwrap();
@@ -198,4 +204,42 @@ fn a_restore_under_the_old_identity_is_refused_and_leaves_what_tells_of_the_lost
 
     assert!(matches!(error, BackupError::NotNew { .. }), "{error}");
     assert!(high.exists());
+}
+
+#[test]
+fn a_backup_to_a_symbolic_link_replaces_its_target() {
+    let dir = TempDir::new().unwrap();
+    let (store, held) = store(&dir.path().join("db"), 3);
+    let [link, target] = ["link", "target"].map(|name| dir.path().join(name));
+    fs::write(&target, "the old backup").unwrap();
+    symlink("target", &link).unwrap();
+
+    let saved = save(&store, &held, &link).unwrap();
+
+    assert!(link.is_symlink());
+    assert_eq!(verify(&target).unwrap(), saved);
+}
+
+#[test]
+fn a_backup_to_a_named_pipe_is_streamed_and_verified() {
+    let dir = TempDir::new().unwrap();
+    let (store, held) = store(&dir.path().join("db"), 5);
+    let pipe = dir.path().join("pipe");
+    nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+    let through_pipe = |held: &Held| {
+        let reading = std::thread::spawn({
+            let pipe = pipe.clone();
+            move || fs::read(pipe).unwrap()
+        });
+        let saved = save(&store, held, &pipe);
+        assert!(fs::metadata(&pipe).unwrap().file_type().is_fifo());
+        (saved, reading.join().unwrap())
+    };
+
+    let (saved, bytes) = through_pipe(&held);
+    assert_eq!(verify_from(&pipe, &bytes[..]).unwrap(), saved.unwrap());
+
+    let vector = Arc::new([(Log::of(Origin::new(1)), 6)].into_iter().collect());
+    let error = through_pipe(&Held { vector, ..held }).0.unwrap_err();
+    assert!(error.to_string().contains("event 6"), "{error}");
 }
