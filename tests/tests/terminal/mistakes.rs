@@ -42,6 +42,22 @@ fn a_lone_hashtag_and_a_lone_mention_are_messages() {
 }
 
 #[test]
+fn the_jump_dialog_asks_before_it_creates_a_room() {
+    let cluster = TestCluster::up(1);
+    let person = cluster.person("ann");
+    let ann = opened(&person);
+    ann.press("C-k");
+    ann.says("gal");
+    ann.shows("Press Enter to join or create #gal");
+    ann.says("ley");
+    ann.shows("Press Enter to join or create #galley");
+    assert_eq!(rooms(&person), ["lobby"]);
+    ann.press("Enter");
+    ann.shows("there was no room galley");
+    assert_eq!(rooms(&person), ["galley", "lobby"]);
+}
+
+#[test]
 fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));

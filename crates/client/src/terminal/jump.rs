@@ -49,6 +49,8 @@ impl JumpKey {
 pub struct Jump {
     letters: Editor,
     at: usize,
+    /// Whether the user has selected the marked row since the last edit, as opposed to it being the first match.
+    is_selected: bool,
     /// The conversations as they were when a letter was typed last. Whoever has chosen a row does not go elsewhere because
     /// somebody calls meanwhile.
     list: Vec<ConversationSummary>,
@@ -59,7 +61,7 @@ pub struct Jump {
 pub enum Row<'a> {
     /// A conversation.
     Known(&'a ConversationSummary),
-    /// "Join #name": there is no conversation of that name.
+    /// "Join or create #name": there is no conversation of that name.
     Room(String),
     /// "Write to @name": the same of a person.
     Person(String),
@@ -84,7 +86,14 @@ pub fn on_key(
     match key {
         JumpKey::Open => *jump = Some(Jump { list: list.to_vec(), ..Jump::default() }),
         JumpKey::Close => *jump = None,
-        JumpKey::Go => return jump.take()?.choice(),
+        JumpKey::Go => {
+            let open = jump.as_mut()?;
+            // Enter after a half-typed name must not create a room.
+            let may_create = matches!(open.rows().get(open.at), Some(Row::Room(_)));
+            if !may_create || std::mem::replace(&mut open.is_selected, true) {
+                return jump.take()?.choice();
+            }
+        }
         JumpKey::Take(at) => return Jump { at, ..jump.take()? }.choice(),
         JumpKey::Up => {
             let jump = jump.as_mut()?;
@@ -93,17 +102,18 @@ pub fn on_key(
         JumpKey::Down => {
             let jump = jump.as_mut()?;
             jump.at = (jump.at + 1).min(jump.rows().len().saturating_sub(1));
+            jump.is_selected = true;
         }
         JumpKey::Edit(key) => {
             let jump = jump.as_mut()?;
             if jump.letters.key(key) == Edited::Text {
-                (jump.at, jump.list) = (0, list.to_vec());
+                (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
             }
         }
         JumpKey::Paste(text) => {
             let jump = jump.as_mut()?;
             jump.letters.insert(text.trim().lines().next().unwrap_or_default());
-            (jump.at, jump.list) = (0, list.to_vec());
+            (jump.at, jump.is_selected, jump.list) = (0, false, list.to_vec());
         }
     }
     None
@@ -130,6 +140,11 @@ impl Jump {
     /// Which row is marked.
     pub fn at(&self) -> usize {
         self.at
+    }
+
+    /// Whether Enter on a [`Row::Room`] acts at once, without asking first.
+    pub fn is_selected(&self) -> bool {
+        self.is_selected
     }
 
     /// What the letters fit, best first: of those that fit equally well, first where somebody calls, then
@@ -305,10 +320,21 @@ mod tests {
     #[test]
     fn what_is_not_there_is_looked_for_by_its_name() {
         let find = |letters| on_key(&mut open(letters), JumpKey::Go, &list());
-        assert_eq!(find("#Tea"), Some(Action::OpenByName("Tea".to_owned())));
         assert_eq!(find("@bo"), Some(Action::OpenByName("@bo".to_owned())));
         let clicked = on_key(&mut open("tea"), JumpKey::Take(0), &list());
         assert_eq!(clicked, Some(Action::OpenByName("tea".to_owned())));
+    }
+
+    #[test]
+    fn a_room_that_is_not_listed_needs_a_second_enter_or_an_arrow_key() {
+        let create = Some(Action::OpenByName("Tea".to_owned()));
+        for second in [JumpKey::Go, JumpKey::Down] {
+            let mut jump = open("#Te");
+            assert_eq!(on_key(&mut jump, JumpKey::Go, &list()), None);
+            on_key(&mut jump, JumpKey::of(KeyCode::Char('a').into()), &list());
+            assert_eq!(on_key(&mut jump, second, &list()), None, "an edit asks again");
+            assert_eq!(on_key(&mut jump, JumpKey::Go, &list()), create);
+        }
     }
 
     #[test]

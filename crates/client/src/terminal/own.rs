@@ -86,7 +86,11 @@ impl Jump {
                 let label = format!("{mark}{}", entry.name);
                 Found { label, unread: entry.unread, calls: entry.mentions }
             }
-            Row::Room(name) => Found { label: format!("join #{name}"), ..Found::default() },
+            Row::Room(name) => {
+                let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
+                let prompt = if is_asking { "Press Enter to " } else { "" };
+                Found { label: format!("{prompt}join or create #{name}"), ..Found::default() }
+            }
             Row::Person(name) => Found { label: format!("write to @{name}"), ..Found::default() },
         };
         let found = open.rows().into_iter().map(row).collect();
