@@ -122,7 +122,7 @@ fn what_cannot_be_sent_is_refused_with_the_reason() {
 
     let reason = ann.refused(&["dm", "nobody", "hello"]);
     assert!(reason.contains("nobody"), "by name: {reason}");
-    let reason = ann.refused(&["send", "#lobby", "hello"]);
+    let reason = ann.refused(&["send", "##lobby", "hello"]);
     assert!(reason.contains("does not begin with '#'"), "{reason}");
     let reason = cluster.person("a b").refused(&["send", "lobby", "hello"]);
     assert!(reason.contains("leave blanks"), "{reason}");

@@ -48,3 +48,15 @@ fn a_dash_says_all_of_standard_input_as_one_message() {
     assert!(!done.status.success() && why.contains("16384 bytes"), "{why}");
     assert_eq!(texts(&cluster).len(), 1, "nothing of it was said");
 }
+
+#[test]
+fn lines_of_only_whitespace_are_skipped_and_a_room_may_start_with_a_hash() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.person("ann");
+    ann.ok(&["join", "#room"]);
+    let done = ann.feed(&["send", "#room", "--stdin"], b"first\n   \n\t \r\n  indented\n");
+    assert!(done.status.success(), "{done:?}");
+    assert_eq!(texts(&cluster), ["first", "  indented"]);
+    ann.ok(&["rename", "#room", "#hall"]);
+    assert_eq!(ann.ok(&["history", "#hall"])[0]["room"], "hall");
+}

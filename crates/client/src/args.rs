@@ -1,11 +1,13 @@
 //! The command line.
 
+use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use chatty_client::{Cluster, Direct, IdentityAt, Level, Options, OutboxAt, Start, identity};
 use chatty_core::event::Rank;
 use chatty_core::id::{DeviceId, Mid};
+use chatty_core::session::check_room;
 use clap::{Parser, Subcommand, ValueEnum};
 
 use crate::{Trouble, out};
@@ -56,6 +58,7 @@ pub enum Command {
     /// Become a member of a room. If there is none of that name, it is made.
     Join {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// How many of its last messages to show.
         #[arg(long, value_name = "X", default_value_t = 0)]
@@ -64,24 +67,28 @@ pub enum Command {
     /// Leave a room for good, on all your devices.
     Leave {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
     },
     /// Make a room, even if its name was once that of another one.
     New {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
     },
     /// Give a room another name; it is still found by the old one. For ops.
     Rename {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The new name.
-        #[arg(value_name = "NEW")]
+        #[arg(value_name = "NEW", value_parser = room_name)]
         new: String,
     },
     /// Delete a room with all that was said in it. For its founder, while all servers are linked.
     Delete {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
     },
     /// Go by another name.
@@ -120,6 +127,7 @@ pub enum Command {
     /// Say something in a room.
     Send {
         /// The room's name, or @ and somebody's nick.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The message; `-` stands for all of standard input. Put `--` before a text that begins with a dash.
         #[arg(required_unless_present = "stdin", conflicts_with = "stdin")]
@@ -142,7 +150,7 @@ pub enum Command {
     /// Show what happens in rooms from now on, and your direct messages.
     Tail {
         /// The rooms' names.
-        #[arg(required = true, value_name = "ROOM")]
+        #[arg(required = true, value_name = "ROOM", value_parser = room_name)]
         rooms: Vec<String>,
         /// How many of the last messages of each room to show first.
         #[arg(long, value_name = "X", default_value_t = 0)]
@@ -154,7 +162,7 @@ pub enum Command {
     /// Show the last messages of a room, or of a conversation (@NICK).
     History {
         /// The room's name, or @ and the nick of somebody you talk with.
-        #[arg(value_name = "ROOM|@NICK")]
+        #[arg(value_name = "ROOM|@NICK", value_parser = room_name)]
         room: String,
         /// How many messages to show.
         #[arg(long, value_name = "X", default_value_t = 50)]
@@ -165,11 +173,13 @@ pub enum Command {
     /// List who is in a room, and at which servers.
     Who {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
     },
     /// Put somebody out of a room until he joins again. For ops.
     Kick {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The person's nick.
         #[arg(value_name = "NICK")]
@@ -186,6 +196,7 @@ pub enum Command {
     /// Show a room's topic, or set it.
     Topic {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The new topic ("" clears it).
         text: Option<String>,
@@ -193,6 +204,7 @@ pub enum Command {
     /// Pin a message of a room: everybody who joins is shown it. For ops.
     Pin {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The message: its `mid`, as `history --json` shows it.
         #[arg(value_name = "MID", value_parser = mid)]
@@ -201,6 +213,7 @@ pub enum Command {
     /// Take a pinned message down. For ops.
     Unpin {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The message: its `mid`, as `pins --json` shows it.
         #[arg(value_name = "MID", value_parser = mid)]
@@ -209,11 +222,13 @@ pub enum Command {
     /// Show the pinned messages of a room.
     Pins {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
     },
     /// Set how long a room's messages are kept; older ones are erased on every server. For ops.
     Keep {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// For how many days to keep a message.
         #[arg(long)]
@@ -235,6 +250,7 @@ pub enum Command {
     Invite {
         /// The room that it leads to: you have to be an op there. Without a room it leads into the cluster: only its
         /// owner and inviters can make such a link.
+        #[arg(value_parser = room_name)]
         room: Option<String>,
         /// For how many days it is good.
         #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=366))]
@@ -285,7 +301,7 @@ pub enum Command {
     /// Make somebody an op of a room that has none left, or give him an office in the cluster. For its owner.
     Appoint {
         /// The room's name; with --as, the nick of who gets the office.
-        #[arg(value_name = "ROOM|NICK")]
+        #[arg(value_name = "ROOM|NICK", value_parser = room_name)]
         first: String,
         /// The person's nick.
         #[arg(value_name = "NICK", conflicts_with = "office")]
@@ -310,6 +326,7 @@ pub enum Command {
 #[derive(Debug, clap::Args)]
 pub struct InRoom {
     /// The room's name.
+    #[arg(value_parser = room_name)]
     pub room: String,
     /// The person's nick.
     #[arg(value_name = "NICK")]
@@ -369,6 +386,12 @@ impl From<Safety> for Level {
             Safety::Replicated => Self::Replicated,
         }
     }
+}
+
+/// A room's name, which may be written with a leading `#`. Invalid names are reported by the command.
+pub fn room_name(text: &str) -> Result<String, Infallible> {
+    let bare = text.strip_prefix('#').filter(|name| check_room(name).is_ok());
+    Ok(bare.unwrap_or(text).to_owned())
 }
 
 fn mid(text: &str) -> Result<Mid, &'static str> {
@@ -500,6 +523,28 @@ mod tests {
         {
             assert!(matches!(outbox(line), Err(Trouble::Usage(_))), "{line}");
         }
+    }
+
+    #[test]
+    fn every_room_argument_accepts_a_leading_hash() {
+        let mut checked = 0;
+        for command in Args::command().get_subcommands() {
+            for argument in command.get_arguments() {
+                let names = argument.get_value_names().unwrap_or_default();
+                let is_room = names.iter().any(|name| name.split('|').any(|name| name == "ROOM"));
+                if !is_room || !argument.get_action().takes_values() {
+                    continue;
+                }
+                let alone =
+                    clap::Arg::new("room").value_parser(argument.get_value_parser().clone());
+                let parsed = clap::Command::new("x").arg(alone).get_matches_from(["x", "#lobby"]);
+                let room = parsed.get_one::<String>("room").unwrap();
+                assert_eq!(room, "lobby", "{} {}", command.get_name(), argument.get_id());
+                checked += 1;
+            }
+        }
+        assert!(checked >= 25, "only {checked} arguments");
+        assert_eq!(room_name("#@bob").unwrap(), "#@bob", "it must not become a direct message");
     }
 
     #[test]

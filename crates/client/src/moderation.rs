@@ -8,7 +8,7 @@ use chatty_core::chat::features::settings::Switch;
 use clap::{Subcommand, ValueEnum};
 
 use crate::Trouble;
-use crate::args::{Answers, InRoom};
+use crate::args::{Answers, InRoom, room_name};
 use crate::commands::{Run, room_there};
 use crate::objects::DoneObject;
 
@@ -17,6 +17,7 @@ pub enum Order {
     /// Put somebody out of a room and keep him out. For ops.
     Ban {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// The person's nick.
         #[arg(value_name = "NICK")]
@@ -36,6 +37,7 @@ pub enum Order {
     /// Set who may come into a room, who sees it in the list of rooms, and who may write there. For ops.
     Room {
         /// The room's name.
+        #[arg(value_parser = room_name)]
         room: String,
         /// Anybody may come in, and read all that was said there before.
         #[arg(long, conflicts_with = "invited")]
@@ -63,7 +65,7 @@ pub enum Order {
         #[arg(required = true, value_name = "NICK")]
         people: Vec<String>,
         /// Its name [default: the names of its people].
-        #[arg(long, value_name = "ROOM")]
+        #[arg(long, value_name = "ROOM", value_parser = room_name)]
         name: Option<String>,
     },
 }

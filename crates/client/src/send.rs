@@ -299,7 +299,7 @@ pub async fn stdin(run: &Run, room: &str, level: Level) -> Result<(), Trouble> {
             line = input.recv(), if idle => match line.transpose()? {
                 None => until = Some(Instant::now() + PATIENCE),
                 // A blank line says nothing. It counts, so that receipts name the lines of a file.
-                Some(Ok(text)) if text.trim_matches('\r').is_empty() => lines.read += 1,
+                Some(Ok(text)) if text.trim().is_empty() => lines.read += 1,
                 Some(line) => {
                     lines.read += 1;
                     match line.and_then(|text| check_text(&text).map(|()| text)) {
