@@ -9,6 +9,7 @@ mod moderation;
 mod names;
 mod owner;
 mod pins;
+mod removals;
 mod talk;
 mod task;
 mod told;
@@ -34,6 +35,7 @@ use crate::driver::{Driver, Sockets};
 use crate::view::Event;
 pub use begin::{ConnectError, Options, Start, seed};
 pub(crate) use begin::{Prepared, prepare};
+use removals::Removals;
 pub use talk::History;
 use task::{Call, Task};
 
@@ -65,6 +67,7 @@ pub struct Chat {
     window: Arc<Semaphore>,
     state: watch::Receiver<State>,
     refusals: watch::Receiver<Refusals>,
+    removals: watch::Receiver<Removals>,
     patience: Duration,
     left: Arc<Vec<Left>>,
     keeps: bool,
@@ -211,12 +214,14 @@ impl Chat {
         let window = if keeps { DRAFTS_MAX } else { WINDOW_MAX };
         let window = Arc::new(Semaphore::new(window.saturating_sub(drafts.len())));
         let task = Task::new(driver, account, (state, refused), window.clone(), drafts);
+        let removals = task.removals();
         tokio::spawn(task.run(called, events));
         let tickets = Arc::new(AtomicU64::new(0));
         let patience = options.patience;
         let left = Arc::new(left);
         let state = watched;
-        let chat = Self { calls, tickets, window, state, refusals, patience, left, keeps };
+        let chat =
+            Self { calls, tickets, window, state, refusals, removals, patience, left, keeps };
         Ok((chat, Events(told)))
     }
 

@@ -47,6 +47,7 @@ pub mod ask;
 pub mod safe;
 
 pub use chat::{Chat, ConnectError, Events, History, Left, Options, Start};
+pub use chatty_core::chat::features::removed::Rejoin;
 pub use chatty_core::client::{Attached, Failure, LostWhy, MessageState, Ticket};
 pub use chatty_core::session::{Code, Direct, Level, Mode, Target, Why};
 pub use cluster::{Cluster, ClusterError};

@@ -64,6 +64,8 @@ pub struct EventObject<'a> {
     target: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    banned: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     topic: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -90,7 +92,7 @@ impl From<Retention> for KeepObject {
 }
 
 impl<'a> EventObject<'a> {
-    pub fn of(happening: &'a Happening) -> Self {
+    pub fn of(happening: &'a Happening, banned: bool) -> Self {
         let mut object = Self {
             kind: "join",
             room: happening.room.as_deref(),
@@ -98,6 +100,7 @@ impl<'a> EventObject<'a> {
             nick: &happening.nick,
             target: None,
             reason: None,
+            banned,
             topic: None,
             rank: None,
             before: None,
@@ -147,17 +150,19 @@ pub struct ClosedObject<'a> {
     by: Option<&'a str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    banned: bool,
 }
 
 impl<'a> ClosedObject<'a> {
-    pub fn of(closed: &'a RoomClosed) -> Self {
+    pub fn of(closed: &'a RoomClosed, banned: bool) -> Self {
         let (why, by, reason) = match &closed.why {
             ClosedWhy::Kicked { by, reason } => {
                 ("kicked", Some(by.as_str()), Some(reason.as_str()))
             }
             ClosedWhy::Left => ("left", None, None),
         };
-        Self { kind: "closed", room: &closed.name, why, by, reason }
+        Self { kind: "closed", room: &closed.name, why, by, reason, banned }
     }
 }
 
@@ -412,7 +417,7 @@ mod tests {
             late: false,
             what: kicked,
         };
-        let written = chatty_client::safe::json(&EventObject::of(&happening)).unwrap();
+        let written = chatty_client::safe::json(&EventObject::of(&happening, false)).unwrap();
         assert!(written.starts_with(r#"{"type":"kick","room":"lobby""#), "{written}");
         assert!(written.contains(r#""target":"bob","reason":"enough""#), "{written}");
     }

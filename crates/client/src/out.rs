@@ -3,7 +3,7 @@
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
 use chatty_client::safe;
-use chatty_client::{Attached, Event, Happening, LostWhy, Message, What};
+use chatty_client::{Attached, Event, Happening, LostWhy, Message, Rejoin, What};
 use chatty_core::chat::features::names::DELETED_WHY;
 use chatty_core::event::Retention;
 use chatty_core::id::Slot;
@@ -104,12 +104,14 @@ impl Out {
         self.put(&MessageObject::direct(message), |paint| message_line(paint, message))
     }
 
-    pub fn happening(self, happening: &Happening) -> Result<(), Trouble> {
-        self.put(&EventObject::of(happening), |paint| paint.quiet(&happening_line(happening)))
+    pub fn happening(self, happening: &Happening, is_ban: bool) -> Result<(), Trouble> {
+        let object = EventObject::of(happening, is_ban);
+        self.put(&object, |paint| paint.quiet(&happening_line(happening, is_ban)))
     }
 
-    pub fn closed(self, closed: &RoomClosed) -> Result<(), Trouble> {
-        self.put(&ClosedObject::of(closed), |paint| paint.quiet(&closed_line(closed)))
+    pub fn closed(self, closed: &RoomClosed, rejoin: Rejoin) -> Result<(), Trouble> {
+        let object = ClosedObject::of(closed, rejoin == Rejoin::Banned);
+        self.put(&object, |paint| paint.quiet(&closed_line(closed, rejoin)))
     }
 }
 
@@ -134,13 +136,14 @@ fn message_line(paint: Paint, message: &Message) -> String {
 }
 
 /// What happened, in words.
-pub fn happening_line(happening: &Happening) -> String {
+pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
     let nick = safe::one_line(&happening.nick);
     let what = match &happening.what {
         What::Joined => format!("{nick} joined"),
         What::Left => format!("{nick} left"),
         What::Kicked { nick: whom, reason, .. } => {
-            format!("{nick} kicked {}{}", safe::one_line(whom), because(reason))
+            let verb = if is_ban { "banned" } else { "kicked" };
+            format!("{nick} {verb} {}{}", safe::one_line(whom), because(reason))
         }
         What::Role { nick: whom, rank } => {
             format!("{nick} made {} {rank}", safe::one_line(whom))
@@ -158,7 +161,7 @@ pub fn happening_line(happening: &Happening) -> String {
 }
 
 /// Why a room was closed, in words.
-pub fn closed_line(closed: &RoomClosed) -> String {
+pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
     let room = safe::one_line(&closed.name);
     match &closed.why {
         ClosedWhy::Kicked { by, reason } if reason == DELETED_WHY && !by.is_empty() => {
@@ -166,6 +169,9 @@ pub fn closed_line(closed: &RoomClosed) -> String {
         }
         ClosedWhy::Kicked { by, reason } if by.is_empty() => {
             format!("you are out of {room}{}", because(reason))
+        }
+        ClosedWhy::Kicked { by, reason } if rejoin == Rejoin::Banned => {
+            format!("{} banned you from {room}{}", safe::one_line(by), because(reason))
         }
         ClosedWhy::Kicked { by, reason } => {
             format!("{} kicked you out of {room}{}", safe::one_line(by), because(reason))

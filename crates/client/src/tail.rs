@@ -166,7 +166,7 @@ impl Tail {
             let until = self.idle.until;
             tokio::select! { biased;
                 event = events.next() => match event {
-                    Some(event) => self.show(event)?,
+                    Some(event) => self.show(chat, event)?,
                     None => return Ok(()),
                 },
                 () = stop.asked() => return Ok(()),
@@ -184,19 +184,20 @@ impl Tail {
         }
     }
 
-    fn show(&mut self, event: Event) -> Result<(), Trouble> {
+    fn show(&mut self, chat: &Chat, event: Event) -> Result<(), Trouble> {
         match &event {
             Event::Message(message) => self.out.message(message)?,
             Event::Direct(message) => {
                 self.out.direct(message)?;
                 self.marks.shown(message.room_id, message.key);
             }
-            Event::Happened(happening) => self.out.happening(happening)?,
+            Event::Happened(happening) => self.out.happening(happening, chat.is_ban(happening))?,
             Event::RoomClosed(closed) => {
-                self.out.closed(closed)?;
+                let rejoin = chat.rejoin(closed);
+                self.out.closed(closed, rejoin)?;
                 self.open.retain(|room| *room != closed.room);
                 if self.open.is_empty() {
-                    return Err(Trouble::Say(out::closed_line(closed)));
+                    return Err(Trouble::Say(out::closed_line(closed, rejoin)));
                 }
             }
             Event::Lost { .. } => {

@@ -85,6 +85,7 @@ const TOLD: Numbers = &[
     ("over_tcp::OverTcp", 12),
     ("chat_name::ChatInfo", 13),
     ("invite::InvitationList", 14),
+    ("removed::Removed", 27),
 ];
 
 /// What is kept on disks.

@@ -21,7 +21,7 @@ pub(crate) fn entry(id: EntryId, line: &Line, me: Option<AccountId>) -> Option<E
             (kind(manner), nick, shown(manner, bare))
         }
         body => {
-            let (nick, text) = happened(body)?;
+            let (nick, text) = happened(body, event.is_ban())?;
             let text = format!("{nick} {text}");
             (EntryKind::Event, nick, text)
         }
@@ -95,14 +95,18 @@ pub(crate) fn note(id: EntryId, kind: EntryKind, text: String, time_ms: u64) -> 
 }
 
 /// Who did something, and what he did, in words that follow his name.
-fn happened(body: Body) -> Option<(String, String)> {
+fn happened(body: Body, is_ban: bool) -> Option<(String, String)> {
     Some(match body {
         Body::Join(body) => (body.nick, "joined".into()),
         Body::Leave(body) => (body.nick, "left".into()),
         Body::Kick(body) => {
             let why =
                 if body.reason.is_empty() { String::new() } else { format!(": {}", body.reason) };
-            (body.nick, format!("put {} out{why}", body.account_nick))
+            let whom = body.account_nick;
+            (
+                body.nick,
+                if is_ban { format!("banned {whom}{why}") } else { format!("put {whom} out{why}") },
+            )
         }
         Body::Role(body) => {
             let what = match body.role {

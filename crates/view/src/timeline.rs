@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
 use chatty_core::client::Ticket;
+use chatty_core::event::Identity;
 use chatty_core::id::{AccountId, Mid};
 use chatty_core::time::Key;
 
@@ -95,11 +96,9 @@ impl Timeline {
     /// out, and comes with the others when somebody scrolls there. Returns whether the line was new.
     pub(crate) fn hear(&mut self, key: Key, entry: Entry) -> bool {
         if self.held(key, &entry).is_none() {
-            let is_above =
-                self.above != Above::Nothing && self.oldest().is_some_and(|oldest| key < oldest);
             let is_below =
                 self.below == Below::Cut && self.newest().is_some_and(|newest| newest < key);
-            if is_above || is_below {
+            if self.is_above_loaded(key) || is_below {
                 return true;
             }
         }
@@ -120,6 +119,24 @@ impl Timeline {
         entry.key = Some(key);
         self.put(Place(key, 0), entry);
         is_new
+    }
+
+    /// Moves a message to an earlier key, if it is here under a later one. Returns whether anything changed.
+    pub(crate) fn move_up(&mut self, message: Identity, key: Key, time_ms: u64) -> bool {
+        let place = self.said.get(&(message.account, message.mid)).copied();
+        let place = place.filter(|place| key < place.0 && place.1 == 0 && !self.has(key));
+        let Some(place) = place else { return false };
+        // Above the loaded lines it would hide a gap. It comes back with its page.
+        let is_above = self.is_above_loaded(key);
+        if let Some(entry) = self.take(place).filter(|_| !is_above) {
+            self.put(Place(key, 0), Entry { key: Some(key), time_ms, ..entry });
+        }
+        true
+    }
+
+    /// Whether lines that are not loaded may stand between that key and the first line here.
+    fn is_above_loaded(&self, key: Key) -> bool {
+        self.above != Above::Nothing && self.oldest().is_some_and(|oldest| key < oldest)
     }
 
     /// Where that line stands, if it is here.

@@ -2,11 +2,13 @@
 
 mod ahead;
 mod calls;
+mod closed;
 mod divider;
 mod drafts;
 mod go;
 mod heard;
 mod mine;
+mod moves;
 mod seen;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -259,7 +261,10 @@ impl View {
     pub fn handle(&mut self, now: Time, input: Input) {
         self.now = now;
         match input {
-            Input::Net(input) => self.client.handle(now, input),
+            Input::Net(input) => {
+                self.follow_moves(&input);
+                self.client.handle(now, input);
+            }
             Input::Action(act) => {
                 // The text in the box is on the screen already, and what was seen changes little there.
                 self.changed |=

@@ -12,6 +12,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use super::State;
 use super::account::Account;
+use super::removals::Removals;
 use crate::driver::Driver;
 use crate::view::Event;
 
@@ -64,6 +65,7 @@ pub(super) struct Task {
     state: watch::Sender<State>,
     /// Why messages were refused that the program is told of.
     refusals: watch::Sender<Refusals>,
+    removals: watch::Sender<Removals>,
     window: Arc<Semaphore>,
     /// Events that the program has not taken yet.
     waiting: VecDeque<Event>,
@@ -95,6 +97,7 @@ impl Task {
             account,
             state,
             refusals,
+            removals: watch::Sender::default(),
             window,
             waiting: VecDeque::new(),
             asks: BTreeMap::new(),
@@ -103,6 +106,10 @@ impl Task {
             unanswered: left,
             goodbyes: Vec::new(),
         }
+    }
+
+    pub(super) fn removals(&self) -> watch::Receiver<Removals> {
+        self.removals.subscribe()
     }
 
     pub(super) async fn run(
@@ -210,6 +217,9 @@ impl Task {
             _ => Flow::On,
         };
         self.note(&event);
+        if Removals::concerns(&event) {
+            self.removals.send_modify(|removals| removals.note(&event, self.driver.client()));
+        }
         let event = match event {
             ClientEvent::Answered { ticket, answer } => {
                 if let Answer::Named(named) = &answer {

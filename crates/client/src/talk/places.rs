@@ -58,6 +58,8 @@ enum Door {
     /// It is open, or being opened: what is said meanwhile goes to this room or is refused.
     Open,
     Closed,
+    /// Closed, and joining it would be refused.
+    Barred,
 }
 
 /// Whether a room that was gone to has to be joined.
@@ -166,7 +168,7 @@ impl Places {
         match &self.front {
             Front::Room(name, Door::Open) => Some(format!("you are in {}", safe::one_line(name))),
             Front::Person(nick, _) => Some(format!("you talk to {}", safe::one_line(nick))),
-            Front::Nowhere | Front::Room(_, Door::Closed) => None,
+            Front::Nowhere | Front::Room(_, Door::Closed | Door::Barred) => None,
         }
     }
 
@@ -181,6 +183,9 @@ impl Places {
             Front::Room(name, Door::Closed) => {
                 let name = safe::one_line(name);
                 Err(format!("you are not in {name}; /join {name} to go back, or another room"))
+            }
+            Front::Room(name, Door::Barred) => {
+                Err(format!("you are not in {}; go to another room first", safe::one_line(name)))
             }
             Front::Person(nick, found) => match &*found.borrow() {
                 Some(Ok(account)) => Ok(To::Known(Target::Account(*account))),
@@ -262,12 +267,21 @@ impl Places {
 
     /// A room is closed, or could not be opened.
     pub fn closed(&mut self, id: RoomId) {
+        self.shut(id, Door::Closed);
+    }
+
+    /// The same when the user cannot join it.
+    pub fn barred(&mut self, id: RoomId) {
+        self.shut(id, Door::Barred);
+    }
+
+    fn shut(&mut self, id: RoomId, state: Door) {
         let is_in_front = self.is_in_front(id);
         self.remove(id);
         if let Front::Room(_, door) = &mut self.front
             && is_in_front
         {
-            *door = Door::Closed;
+            *door = state;
         }
     }
 

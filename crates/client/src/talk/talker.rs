@@ -234,7 +234,11 @@ impl Talker {
                 self.joined(&opened);
             }
             Outcome::Joined(room, Err(failure)) => {
-                self.places.closed(self.places.id_of(&room));
+                let id = self.places.id_of(&room);
+                match failure {
+                    Failure::Refused(..) => self.places.barred(id),
+                    _ => self.places.closed(id),
+                }
                 self.line(alarm(safe::one_line(&failure.to_string())));
             }
             Outcome::Leaving(found) => {

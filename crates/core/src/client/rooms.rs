@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::chat::features::Tell as _;
 use crate::chat::features::mine::{Mine, With};
+use crate::chat::features::removed::{Rejoin, Removed};
 use crate::types::event;
 use crate::types::id::{AccountId, EventId, RoomId};
 use crate::types::name::fold;
@@ -82,6 +83,8 @@ pub(super) struct Rooms {
     /// Rooms that were open and are closed because a server does not know them, with their names. Until they are open
     /// again these names mean them, and no other room that is called so there.
     away: BTreeMap<RoomId, String>,
+    /// Closed rooms that the user cannot simply join again.
+    removed: BTreeMap<RoomId, Rejoin>,
     /// Direct messages and changes of names, of all people.
     elsewhere: Seen,
     elsewhere_newest: BTreeMap<RoomId, Key>,
@@ -95,6 +98,7 @@ impl Rooms {
             open: BTreeMap::new(),
             closed: BTreeMap::new(),
             away: BTreeMap::new(),
+            removed: BTreeMap::new(),
             elsewhere: Seen::default(),
             elsewhere_newest: BTreeMap::new(),
             directs: BTreeMap::new(),
@@ -159,8 +163,14 @@ impl Rooms {
         self.called(name).or_else(asked).unwrap_or_else(|| RoomId::public(name))
     }
 
-    /// Rooms may have other names by now: the next server is asked for them by those.
+    /// Notes removals, and new names of rooms: the next server is asked for them by those.
     pub(super) fn heard(&mut self, fact: &Fact) {
+        if let Some(Removed { room, rejoin }) = Removed::read(fact) {
+            if self.removed.len() >= CLOSED_MAX {
+                self.removed.pop_first();
+            }
+            self.removed.insert(room, rejoin);
+        }
         for told in Mine::read(fact).unwrap_or_default().conversations {
             if let With::Room { name, .. } = told.with
                 && let Some(room) = self.open.get_mut(&told.room)
@@ -310,6 +320,7 @@ impl Rooms {
 
     fn opened_now(&mut self, opened: &RoomOpened, mode: Mode, cursor: &Vector) {
         self.forget_away(opened.room.id);
+        self.removed.remove(&opened.room.id);
         let closed = &mut self.closed;
         let room = self.open.entry(opened.room.id).or_insert_with(|| Room {
             name: opened.room.name.clone(),
@@ -336,6 +347,11 @@ fn is_late(newest: Option<Key>, key: Key) -> bool {
 }
 
 impl Client {
+    /// Whether the user could join a room again at the time when it was closed for them.
+    pub fn rejoin(&self, room: RoomId) -> Rejoin {
+        self.rooms.removed.get(&room).copied().unwrap_or_default()
+    }
+
     pub(super) fn on_room_opened(&mut self, opened: RoomOpened) {
         let room = self.asks.room_of(opened.request);
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());

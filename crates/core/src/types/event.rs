@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use crate::types::id::{AccountId, EventId, Log, Mid, Origin, RoomId};
 use crate::types::time::{Hlc, Key};
 
+pub(crate) use body::Encoded;
 pub use body::*;
 pub use change::{Change, Merge};
 pub use room::{KEEP_MESSAGES_MAX, Rank, Retention};

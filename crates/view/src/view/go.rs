@@ -4,6 +4,7 @@ use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
 use chatty_core::session::{CloseMode, Mode, check_room};
 
+use super::closed::advice_after_leaving;
 use super::{CONVERSATIONS_MAX, Following, PAGE, View};
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing};
@@ -268,7 +269,8 @@ impl View {
         conversation.told = None;
         if !matches!(conversation.standing, Standing::Out(_)) {
             conversation.standing = Standing::Out("you left this room".to_owned());
-            let text = format!("you left {0}. /join {0} brings you back.", conversation.name);
+            let text =
+                format!("you left {}. {}", conversation.name, advice_after_leaving(conversation));
             self.tell(conv, EntryKind::Error, text);
         }
     }

@@ -3,7 +3,6 @@
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::doors::RoomIs;
 use chatty_core::chat::features::mine::Mine;
-use chatty_core::chat::features::names::DELETED_WHY;
 use chatty_core::chat::features::people::People;
 use chatty_core::chat::features::pins::Pinned;
 use chatty_core::chat::features::servers::Servers;
@@ -14,7 +13,7 @@ use chatty_core::session::Fact;
 
 use super::{Following, View};
 use crate::asked::Asked;
-use crate::conversation::{Conversation, Standing};
+use crate::conversation::Conversation;
 use crate::line;
 use crate::lists;
 use crate::model::{AccountState, ConversationId, EntryKind, RequestStatus};
@@ -186,7 +185,7 @@ impl View {
     }
 
     /// Where a line is shown; `None` for a change of name, which belongs to no room.
-    fn conv_of(&self, line: &chatty_core::session::Line) -> Option<ConversationId> {
+    pub(super) fn conv_of(&self, line: &chatty_core::session::Line) -> Option<ConversationId> {
         match line.event.body()? {
             Body::Direct(direct) if line.event.actor == self.me() => {
                 Some(ConversationId::Person(direct.to))
@@ -214,27 +213,6 @@ impl View {
         if front == ConversationId::Person(account) || is_there(conversation) {
             conversation.lines.note(Entry { key: None, mid: None, ..entry });
         }
-    }
-
-    fn on_closed(&mut self, closed: &chatty_core::session::RoomClosed) {
-        use chatty_core::session::ClosedWhy;
-        let conv = ConversationId::Room(closed.room);
-        let is_deleted =
-            matches!(&closed.why, ClosedWhy::Kicked { reason, .. } if reason == DELETED_WHY);
-        let why = match &closed.why {
-            ClosedWhy::Kicked { by, .. } if is_deleted && by.is_empty() => DELETED_WHY.to_owned(),
-            ClosedWhy::Kicked { by, .. } if is_deleted => format!("{by} deleted the room"),
-            // Nobody put him out: he was not let in.
-            ClosedWhy::Kicked { by, reason } if by.is_empty() => reason.clone(),
-            ClosedWhy::Kicked { by, reason } if reason.is_empty() => format!("{by} put you out"),
-            ClosedWhy::Kicked { by, reason } => format!("{by} put you out: {reason}"),
-            ClosedWhy::Left => "you left on another device".to_owned(),
-        };
-        let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        conversation.standing = Standing::Out(why.clone());
-        let what = if is_deleted { "makes a new one" } else { "brings you back" };
-        let text = format!("{why}. /join {} {what}.", closed.name);
-        self.tell(conv, EntryKind::Error, text);
     }
 }
 

@@ -1,6 +1,8 @@
 //! What happens becomes lines.
 
-use chatty_client::{Event, Failure, Happening, Level, LostWhy, Message, MessageState, What, safe};
+use chatty_client::{
+    Event, Failure, Happening, Level, LostWhy, Message, MessageState, Rejoin, What, safe,
+};
 use chatty_core::id::RoomId;
 use chatty_core::time::Key;
 
@@ -40,8 +42,12 @@ impl Talker {
                 }
             }
             Event::RoomClosed(closed) => {
-                self.places.closed(closed.room);
-                self.line(quiet(out::closed_line(&closed)));
+                let rejoin = self.chat.rejoin(&closed);
+                match rejoin {
+                    Rejoin::Allowed => self.places.closed(closed.room),
+                    _ => self.places.barred(closed.room),
+                }
+                self.line(quiet(out::closed_line(&closed, rejoin)));
             }
             Event::Named { nick, taken: Some(taken) } => {
                 let (nick, taken) = (safe::one_line(&nick), safe::one_line(&taken));
@@ -129,7 +135,7 @@ impl Talker {
         if matches!(&happening.what, What::Kicked { account, .. } if me == Some(*account)) {
             return;
         }
-        let line = quiet(out::happening_line(happening));
+        let line = quiet(out::happening_line(happening, self.chat.is_ban(happening)));
         self.arrived(happening.late, happening.key, line);
     }
 

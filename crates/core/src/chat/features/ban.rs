@@ -2,7 +2,7 @@
 //!
 //! A ban is a register, one kept value that all servers merge alike. It is separate from the register of who is in the
 //! room, so it also beats a join at another server at the same time: see `chat/rooms/inside.rs`. Only a join after its
-//! end counts. Everybody in the room is shown that he was put out, as by a kick.
+//! end counts. Everybody in the room is shown a kick that is marked as a ban.
 
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +15,7 @@ use crate::bugs::bug;
 use crate::chat::access::{Deed, out_of};
 use crate::chat::rooms::Rooms;
 use crate::store::register::{Membership, RegisterKey};
-use crate::types::event::{Body, Merge};
+use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
@@ -127,8 +127,8 @@ impl Ask for Ban {
             let is_joined = matches!(membership, Some((_, Membership::Joined)));
             let own = self.standing(turn, account).filter(|ban| ban.by == turn.account());
             if let Some(ban) = own.filter(|_| is_joined) {
-                let kick = Body::Kick(kick(turn, account, &ban.reason));
-                turn.write(RegisterKey::Member(self.room, account), self.room, &kick)?;
+                let kick = kick(turn, account, &ban.reason).as_ban();
+                turn.write(RegisterKey::Member(self.room, account), self.room, kick)?;
             }
         }
         turn.done();
@@ -171,7 +171,7 @@ impl Ban {
         turn.change(KEPT, self.room, account.bits(), Merge::Last, &ban)?;
         // Whoever was let in and has not come yet is put out, too. Otherwise he could come when the ban is over.
         if turn.is_in(self.room, account) || is_let_in(turn.rooms(), self.room, account) {
-            turn.write(member, self.room, &Body::Kick(kick.clone()))?;
+            turn.write(member, self.room, kick.as_ban())?;
         }
         turn.banned_from_now_on(self.room, kick, for_ms);
         Ok(())

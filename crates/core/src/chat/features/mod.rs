@@ -45,6 +45,7 @@ pub mod pins;
 pub mod quiet;
 pub mod refused;
 pub mod register;
+pub mod removed;
 mod roles;
 mod rooms;
 pub(crate) mod seen;
@@ -215,6 +216,7 @@ told! {
     12 => over_tcp::OverTcp,
     13 => chat_name::ChatInfo,
     14 => invite::InvitationList,
+    27 => removed::Removed,
 }
 
 macro_rules! kept {

@@ -10,6 +10,7 @@ use crate::chat::access::{self, Deed, Denied, Out};
 use crate::chat::features::Refusal;
 use crate::chat::features::doors::Rules;
 use crate::chat::features::mine::With;
+use crate::chat::features::removed::Removed;
 use crate::node::Node;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
@@ -135,6 +136,16 @@ impl Chat {
         for account in accounts {
             let may = self.judge(now_ms, (account, room), Deed::Watch);
             if may.is_err() && !bug!(StrangersStay) {
+                if let Err(denied) = self.judge(now_ms, (account, room), Deed::Join) {
+                    let is_affected = |id: &SessionId| {
+                        let session = self.sessions.all.get(id);
+                        session.is_some_and(|s| s.reads_facts() && s.rooms.contains_key(&room))
+                    };
+                    let ids: Vec<_> = self.sessions.here.of(account).filter(is_affected).collect();
+                    if !ids.is_empty() {
+                        self.tell(node, ids, &Removed::because(room, &denied));
+                    }
+                }
                 self.close_rooms(node, room, account, None, why);
             }
         }

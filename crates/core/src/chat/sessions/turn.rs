@@ -17,7 +17,7 @@ use crate::chat::rooms::Rooms;
 use crate::node::Node;
 use crate::store::Query;
 use crate::store::register::RegisterKey;
-use crate::types::event::{Body, Identity, Join, Kick, Merge};
+use crate::types::event::{Body, Encoded, Identity, Join, Kick, Merge};
 use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Slot};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
@@ -197,7 +197,7 @@ impl Turn<'_> {
         &mut self,
         register: RegisterKey,
         room: RoomId,
-        body: &Body,
+        body: impl Into<Encoded>,
     ) -> Result<(), Refusal> {
         self.must_not_undo(&register)?;
         self.chat.write(self.node, self.now, self.id, (register, self.mid), room, body)

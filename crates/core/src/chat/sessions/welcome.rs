@@ -7,13 +7,15 @@ use super::refuse::SESSION;
 use super::tokens::seal;
 use super::{Phase, Session, View};
 use crate::chat::Chat;
+use crate::chat::access::Deed;
 use crate::chat::features::names::DELETED_WHY;
+use crate::chat::features::removed::Removed;
 use crate::node::Node;
 use crate::store::register::Membership;
 use crate::types::id::{Origin, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{
-    CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, RoomClosed, Welcome,
+    CLIENT_MINOR, ClosedWhy, Item, Opened, OpenedRoom, REMOVALS_SINCE, RoomClosed, Welcome,
 };
 
 impl Chat {
@@ -42,6 +44,13 @@ impl Chat {
             .collect();
         let lacked = need.iter().filter(|(log, upto)| durable.upto(*log) < *upto).collect();
         let clock_ms = node.clock.told_ms(now);
+        for RoomClosed { room, .. } in &closed {
+            if attach.minor >= REMOVALS_SINCE
+                && let Err(denied) = self.judge(clock_ms, (account, *room), Deed::Join)
+            {
+                self.tell(node, vec![id], &Removed::because(*room, &denied));
+            }
+        }
         let welcome = Welcome {
             minor: CLIENT_MINOR,
             cluster: node.config.me.cluster,

@@ -8,7 +8,7 @@ use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::node::{Node, Unwritable};
 use crate::store::register::RegisterKey;
-use crate::types::event::{Body, Change, Identity, Merge};
+use crate::types::event::{Change, Encoded, Identity, Merge};
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::Why;
@@ -39,15 +39,16 @@ impl Chat {
         id: SessionId,
         (register, mid): (RegisterKey, Option<Mid>),
         room: RoomId,
-        body: &Body,
+        body: impl Into<Encoded>,
     ) -> Result<(), Refusal> {
         Self::check_writable(node, RequestId(0))?;
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let (account, seen) = (session.account, session.past.seen);
         let seen = self.stamp_floor(node, now, seen, register)?;
         let name = mid.unwrap_or_else(|| Mid::at(now.wall_ms, node.rng.bits128()));
+        let Encoded(kind, bytes) = body.into();
         let key = node
-            .append(now, seen, (room, account, name), body)
+            .append_kind(now, seen, (room, account, name), (kind, bytes))
             .map_err(|why| (Why::Invalid, why))?;
         if mid.is_some() {
             self.sessions.newest.mids.note(Identity::of_change(account, name), key, || 0);

@@ -173,6 +173,30 @@ bodies! {
     }
 }
 
+/// The kind and the bytes of an event's body.
+pub(crate) struct Encoded(pub(crate) u16, pub(crate) Vec<u8>);
+
+impl From<&Body> for Encoded {
+    fn from(body: &Body) -> Self {
+        Self(body.kind(), body.encode())
+    }
+}
+
+impl Kick {
+    /// Encodes the kick that accompanies a ban. A flag follows its fields, which older programs ignore.
+    pub(crate) fn as_ban(&self) -> Encoded {
+        Encoded(Self::KIND, crate::types::written(&(self, true)))
+    }
+}
+
+impl super::Event {
+    /// Whether this is a kick that accompanies a ban. Older servers do not mark those.
+    pub fn is_ban(&self) -> bool {
+        self.kind == Kick::KIND
+            && matches!(postcard::from_bytes::<(Kick, bool)>(&self.body), Ok((_, true)))
+    }
+}
+
 /// What may stand behind the fields of a [`Msg`] or a [`Direct`]. A program of the first release reads the
 /// fields and no further, so a line grows at its end: what is new goes behind what is here.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]

@@ -34,3 +34,5 @@ pub const FEATURES_SINCE: u16 = 1;
 pub const IDS_SINCE: u16 = 2;
 /// From this minor version on a server takes a client's name for joining and leaving a room, as for all other changes.
 pub const JOINS_SINCE: u16 = 3;
+/// The first minor version of clients that are told about their bans and removals before the `Welcome`.
+pub const REMOVALS_SINCE: u16 = 4;

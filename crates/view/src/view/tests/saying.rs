@@ -1,7 +1,9 @@
 //! What I say, and what is half said.
 
 use chatty_core::chat::features::names::DELETED_WHY;
-use chatty_core::session::{IDS_SINCE, by_id};
+use chatty_core::chat::features::removed::{Rejoin, Removed};
+use chatty_core::client::Note;
+use chatty_core::session::{IDS_SINCE, Moved, by_id};
 
 use super::*;
 
@@ -239,4 +241,106 @@ fn a_command_of_a_button_leaves_what_is_half_said() {
     face.act(Action::RunCommand("/me waves".into()));
     assert_eq!(face.said.len(), 1);
     assert_eq!(face.view.draft(), "half a sentence");
+}
+
+/// A message in `deck` as a server accepted it, `at` milliseconds after the start. Its id depends on its author alone.
+fn accepted(server: u128, at: u64, actor: AccountId, text: &str) -> Shown {
+    let body: Body = Msg { nick: "x".into(), text: text.into() }.into();
+    let event = Event {
+        seq: at,
+        hlc: Hlc::at_ms(MS + at),
+        wall_ms: MS + at,
+        room: RoomId::public("deck"),
+        actor,
+        mid: Mid::at(MS, actor.bits()),
+        kind: body.kind(),
+        body: body.encode(),
+    };
+    Shown { line: Sent { origin: Origin::new(server), event: Arc::new(event) }, late: false }
+}
+
+#[test]
+fn a_reply_that_was_resent_first_moves_below_its_question_when_their_server_returns() {
+    let originals = [accepted(3, 1, ME, "soup?"), accepted(3, 2, COOK, "at seven")];
+    let resent = [accepted(1, 9001, ME, "soup?"), accepted(1, 9000, COOK, "at seven")];
+    // The client's server reports the moves, or the client fails over and the originals are replayed.
+    for fails_over in [false, true] {
+        let mut face = Face::before_any_server(Age::Now, vec![told("deck", 0, 0)], vec![]);
+        // After a reload, the question is known only from the outbox.
+        let (to, text, mid) =
+            (Target::Room("deck".into()), "soup?".into(), resent[0].line.event.mid);
+        let notes =
+            [Note::Said { nth: 1, to, text, level: Level::Stored }, Note::Named { nth: 1, mid }];
+        let client = ClientConfig {
+            servers: face.view.client.servers(),
+            journal: Some(notes.into_iter().collect()),
+            ..Default::default()
+        };
+        face.view = View::new(Config { client, seed: 1, landing: "deck".into(), kept: vec![] });
+        face.pass(0);
+        resent.iter().rev().for_each(|shown| face.item(Item::Event(shown.clone())));
+        let texts =
+            |face: &Face| face.lines().into_iter().map(|(text, _)| text).collect::<Vec<_>>();
+        assert_eq!(texts(&face), ["at seven", "soup?"]);
+
+        if fails_over {
+            face.fails_over();
+        }
+        for (shown, copy) in originals.iter().cloned().zip(&resent) {
+            let from = copy.line.key();
+            face.item(if fails_over {
+                Item::Event(shown)
+            } else {
+                Item::Moved(Moved { shown, from })
+            });
+        }
+        assert_eq!(texts(&face), ["soup?", "at seven"]);
+        face.item(Item::Event(resent[0].clone()));
+        assert_eq!(texts(&face), ["soup?", "at seven"], "a later copy moves nothing");
+    }
+}
+
+#[test]
+fn a_message_that_moves_above_the_loaded_page_leaves_no_gap() {
+    let mut face = Face::before_any_server(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    let others =
+        (0..u64::from(PAGE)).map(|n| accepted(1, 100 + n, AccountId::new((9 + n).into()), "x"));
+    face.last = others.map(|shown| shown.line).collect();
+    face.pass(0);
+    let resent = accepted(1, 9000, COOK, "late");
+    let from = resent.line.key();
+    face.item(Item::Event(resent));
+    assert_eq!(face.lines().last().unwrap().0, "late");
+    face.item(Item::Moved(Moved { shown: accepted(3, 1, COOK, "late"), from }));
+    assert_eq!(face.lines().last().unwrap().0, "x");
+    let oldest = face.view.conversations[&room("deck")].lines.oldest();
+    assert_eq!(oldest, Some(face.last[0].key()), "the next page is read from here");
+}
+
+#[test]
+fn joining_is_suggested_only_where_it_would_work() {
+    let kicked = ClosedWhy::Kicked { by: "mate".into(), reason: "spam".into() };
+    let deleted = ClosedWhy::Kicked { by: "mate".into(), reason: DELETED_WHY.into() };
+    let removed = "mate removed you from deck: spam. To return, ask a moderator to add you.";
+    let left = "you left on another device. To return, ask a moderator to add you.";
+    for (door, rejoin, why, expected) in [
+        (Door::Open, None, &kicked, "mate put you out: spam. /join deck brings you back."),
+        (Door::Open, Some(Rejoin::Banned), &kicked, "mate banned you from deck: spam."),
+        // The room has just become private.
+        (Door::Open, Some(Rejoin::NeedsInvitation), &kicked, removed),
+        // An older server says nothing about rejoining.
+        (Door::Invited, None, &kicked, removed),
+        (Door::Invited, None, &ClosedWhy::Left, left),
+        (Door::Invited, None, &deleted, "mate deleted the room. /new deck makes a new one."),
+    ] {
+        let (name, room) = ("deck".to_owned(), RoomId::public("deck"));
+        let with =
+            With::Room { name: name.clone(), door, rank: Rank::Member, silence: String::new() };
+        let mut face = Face::new(Age::Now, vec![Told { with, ..told("deck", 0, 0) }], vec![]);
+        if let Some(rejoin) = rejoin {
+            face.item(Item::Fact(Removed::new(room, rejoin).fact()));
+        }
+        face.item(Item::RoomClosed(RoomClosed { room, name, why: why.clone() }));
+        assert_eq!(face.lines().last().unwrap().0, expected);
+    }
 }
