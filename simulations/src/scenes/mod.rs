@@ -7,6 +7,7 @@
 mod accounts;
 mod again;
 mod doors;
+mod invitations;
 mod names;
 mod privacy;
 mod rooms;
@@ -129,6 +130,10 @@ scenes! {
     MessageBeforePassword = "message-before-password": privacy::a_password_is_changed,
     /// Private messages reach a server before a guest's registration does.
     MessageBeforeRegistration = "message-before-registration": privacy::a_guest_registers,
+    /// A moderator creates a link at a server that has not heard of their demotion, and is promoted again.
+    EndedLink = "ended-link": invitations::an_ended_link_stays_ended,
+    /// All of a user's invitations are revoked at a server that has not received one of them.
+    RevokedUnseen = "revoked-unseen": invitations::revoking_all_covers_unseen_links,
 }
 
 /// Something that is played in a world.

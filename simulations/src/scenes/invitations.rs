@@ -1,0 +1,88 @@
+//! Invitations that end while the network is partitioned.
+
+use chatty_core::chat::features::invite::{InvitationIs, Invite, RevokeInvitations, UseInvitation};
+use chatty_core::chat::features::{Released as _, Role, Tell as _};
+use chatty_core::event::Rank;
+use chatty_core::id::RoomId;
+use chatty_core::session::{Item, Mode};
+use chatty_core::types::secret::Secret;
+
+use super::stage::Stage;
+use super::visitors::Guest;
+use super::{Played, Stop};
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// A moderator is demoted on one side of a partition, and creates a link on the other side afterwards. Promoting them
+/// again does not make that link valid.
+pub(super) fn an_ended_link_stays_ended(stage: &mut Stage<'_>) -> Played {
+    let [a, b] = stage.servers()?;
+    let (founder, moderator) = (stage.guest(a)?, stage.guest(b)?);
+    let (room, name) = stage.makes_room(&founder)?;
+    stage.all_know(&[a, b])?;
+    stage.opens(moderator.id, &name, Mode::Join)?;
+    stage.all_know(&[a, b])?;
+    let set_role = |stage: &mut Stage<'_>, rank| {
+        let (mid, nick) = (stage.mid(), &moderator.nick);
+        let role = |request| {
+            Role { request, room: name.clone(), nick: nick.clone(), rank }.named(request, mid)
+        };
+        match stage.ask(founder.id, role)? {
+            Item::Done(_) => stage.pause(300),
+            _ => Err(Stop::Off),
+        }
+    };
+    set_role(stage, Rank::Op)?;
+    stage.all_know(&[a, b])?;
+    stage.cut_off(b);
+    set_role(stage, Rank::Member)?;
+    let secret = create(stage, &moderator, room)?;
+    stage.mend();
+    stage.all_know(&[a, b])?;
+    set_role(stage, Rank::Op)?;
+    stage.all_know(&[a, b])?;
+    admits_nobody(stage, [a, b], &secret, "a link whose creator was demoted")
+}
+
+/// A user creates a link, moves to a server that has not received it, and revokes all their invitations there.
+pub(super) fn revoking_all_covers_unseen_links(stage: &mut Stage<'_>) -> Played {
+    let [a, b] = stage.servers()?;
+    let creator = stage.guest(a)?;
+    let (room, _) = stage.makes_room(&creator)?;
+    stage.all_know(&[a, b])?;
+    let other_device = stage.visit(b);
+    stage.attaches(other_device, None, &creator.token);
+    stage.let_in(other_device)?.map_err(|_| Stop::Off)?;
+    stage.cut_off(b);
+    let secret = create(stage, &creator, room)?;
+    stage.pass(std::time::Duration::from_millis(50))?;
+    stage.does(other_device, &RevokeInvitations::All)?;
+    stage.mend();
+    stage.all_know(&[a, b])?;
+    admits_nobody(stage, [a, b], &secret, "a revoked link")
+}
+
+fn create(stage: &mut Stage<'_>, creator: &Guest, room: RoomId) -> Played<Secret> {
+    let until_ms = stage.wall_ms() + HOUR_MS;
+    stage.does(creator.id, &Invite { room: Some(room), until_ms, people: 5 })?;
+    stage.told(creator.id, |item| match item {
+        Item::Fact(fact) => InvitationIs::read(fact).map(|invitation| invitation.secret),
+        _ => None,
+    })
+}
+
+fn admits_nobody(
+    stage: &mut Stage<'_>,
+    servers: [usize; 2],
+    secret: &Secret,
+    what: &str,
+) -> Played {
+    for server in servers {
+        let holder = stage.guest(server)?;
+        let answer = stage.ask_feature(holder.id, &UseInvitation { secret: secret.clone() })?;
+        if !matches!(answer, Item::Refused(_)) {
+            return Err(stage.broken(format!("{what} admitted somebody at {}", stage.slot(server))));
+        }
+    }
+    Ok(())
+}
