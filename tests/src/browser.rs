@@ -144,6 +144,14 @@ impl Page<'_> {
         self.shows("▏");
     }
 
+    /// Joins as a newcomer on the screen that an invitation opens.
+    #[track_caller]
+    pub fn accepts_invitation(&self, nick: &str) {
+        self.fills("Nickname", nick);
+        self.clicks("Join");
+        self.shows("▏");
+    }
+
     /// Types a text.
     #[track_caller]
     pub fn types(&self, text: &str) {

@@ -9,6 +9,8 @@ use chatty_tests::{Browser, LONG, Page, Person, Step, TestCluster, eventually, r
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
+#[path = "browser/invitations.rs"]
+mod invitations;
 #[path = "browser/slow.rs"]
 mod slow;
 
@@ -338,33 +340,6 @@ fn whoever_logs_out_in_one_tab_is_out_in_all() {
 }
 
 #[test]
-fn whoever_owns_the_cluster_lets_people_into_a_closed_room_by_a_link() {
-    let Some(browser) = Browser::start() else { return };
-    let cluster = TestCluster::up(1);
-    let link = owner_link(&cluster);
-    let (_, secret) = link.rsplit_once('/').expect("a link");
-    let ann = browser.open("ann", &format!("{}/#own/{secret}", cluster.page("s1")));
-    ann.comes_in("ann");
-    ann.shows("this cluster is yours");
-    ann.says("/join club");
-    ann.shows("Say something in club");
-    ann.says("/room invited");
-    ann.shows("club ◇\n");
-    ann.clicks("About club");
-    ann.clicks("Invite people");
-    ann.clicks("Make a link");
-    ann.shows("Copy it");
-    let link = ann.runs("document.querySelector('dialog input[readonly]').value");
-
-    let bob = browser.open("bob", link.as_str().expect("a link"));
-    bob.comes_in("bob");
-    bob.shows("▏Say something in club\n");
-    ann.press("Escape");
-    ann.says("/quiet bob");
-    bob.shows("▏you can only read in club; an op can change that\n");
-}
-
-#[test]
 fn where_no_guests_come_in_the_page_asks_newcomers_for_a_link_and_then_for_a_name() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
@@ -379,7 +354,7 @@ fn where_no_guests_come_in_the_page_asks_newcomers_for_a_link_and_then_for_a_nam
     let link = links.find(|link| link.starts_with("http")).expect("a link to the page");
     // He pastes it where he is: nothing is loaded again.
     bob.runs(&format!("void (location.href = '{link}')"));
-    bob.comes_in("bob");
+    bob.accepts_invitation("bob");
 }
 
 #[test]

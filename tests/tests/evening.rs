@@ -73,7 +73,7 @@ fn opens<'a>(
         return None;
     };
     let page = browser.open(friend.nick(), &links[1]);
-    page.comes_in(friend.nick());
+    page.accepts_invitation(friend.nick());
     page.shows("you are in");
     Some(page)
 }

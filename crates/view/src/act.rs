@@ -198,6 +198,8 @@ impl View {
             Said::Word(Some(word), switch) => self.highlight(front, word, switch),
             Said::Make(name) => self.make_room(front, name),
             Said::Delete(name) => self.delete_room(&name),
+            Said::Invitations(arguments) => self.run_invitations(front, &arguments),
+            Said::ChatName(name) => self.run_chat_name(front, name),
             Said::Own(_)
             | Said::Accept(_)
             | Said::Link(_)

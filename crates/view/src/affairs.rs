@@ -6,9 +6,10 @@ pub(crate) mod places;
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::{PeopleOfCluster, PeopleOfClusterAre};
+use chatty_core::chat::features::chat_name::SetChatName;
 use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
 use chatty_core::chat::features::free::FreeName;
-use chatty_core::chat::features::invite::{InvitationIs, Invite};
+use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::login::Login;
 use chatty_core::chat::features::password::ChangePassword;
 use chatty_core::chat::features::register::Register;
@@ -22,7 +23,6 @@ use crate::asked::Asked;
 use crate::model::{
     AccountAction, AccountState, ConversationId, RequestStatus, RoomSummary, UserSummary,
 };
-use crate::owner::GOOD_MS;
 pub use crate::released::Affair;
 use crate::view::View;
 
@@ -33,6 +33,7 @@ pub(crate) enum Then {
     Account,
     People,
     Rooms,
+    Invitations,
 }
 
 /// Asks that belong to no conversation.
@@ -67,8 +68,18 @@ impl View {
             }
             AccountAction::Invite(room, people) => {
                 self.affairs.links.clear();
-                let until_ms = self.clock_ms().saturating_add(GOOD_MS);
-                self.settle_by(&Invite { room, until_ms, people }, Then::Nothing);
+                self.settle_by(&self.new_invitation(room, people), Then::Invitations);
+            }
+            AccountAction::RevokeInvitation(which) => match which.parse::<RevokeInvitations>() {
+                Ok(which) => self.settle_by(&which, Then::Invitations),
+                Err(why) => self.affairs.status = RequestStatus::Failed(why),
+            },
+            AccountAction::RevokeAllInvitations => {
+                self.settle_by(&RevokeInvitations::All, Then::Invitations);
+            }
+            AccountAction::LoadInvitations => self.look_at(Then::Invitations),
+            AccountAction::SetChatName(name) => {
+                self.settle_by(&SetChatName { name }, Then::Nothing)
             }
             AccountAction::Suspend(account, reason) => {
                 let suspend = Suspend { account, term: Term::ForGood, reason };
@@ -102,6 +113,9 @@ impl View {
     fn look_at(&mut self, what: Then) {
         match what {
             Then::Nothing => {}
+            Then::Invitations => {
+                self.ask_feature(NOWHERE, Asked::Look, &ListInvitations {});
+            }
             Then::Account => {
                 self.ask_feature(NOWHERE, Asked::Look, &Devices {});
                 // Nobody is behind the last account, and only the owner is told so.
@@ -128,10 +142,11 @@ impl View {
     /// Keeps what the servers tell of a person's affairs. Lists come in pieces, and begin anew with the first.
     pub(crate) fn on_affairs(&mut self, fact: &Fact) {
         let affairs = &mut self.affairs;
+        if crate::invitations::store(affairs, fact) {
+            return;
+        }
         if let Some(DevicesAre { devices }) = DevicesAre::read(fact) {
             affairs.devices = devices.into_iter().map(Into::into).collect();
-        } else if let Some(InvitationIs { links, .. }) = InvitationIs::read(fact) {
-            affairs.links = links;
         } else if let Some(PeopleOfClusterAre { people, rooms }) = PeopleOfClusterAre::read(fact) {
             let people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
             let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();

@@ -72,6 +72,8 @@ pub(crate) enum Asked {
     Group,
     /// To tell the link that is made.
     Links,
+    /// To show the list of invitations.
+    Invitations,
     /// To tell who is in the cluster.
     Residents,
     /// To have something settled, and to look at that then.
@@ -175,7 +177,8 @@ impl View {
                     self.arrive(ConversationId::Room(opened.room.id), ahead);
                 }
             }
-            (Asked::Links, _) => self.tell_links(conv),
+            (Asked::Links, _) => self.show_links(conv),
+            (Asked::Invitations, _) => self.show_invitations(conv),
             (Asked::Residents, _) => self.tell_residents(conv),
             (Asked::Settle(then), _) => self.settled(then),
             (Asked::Owner, _) => self.affairs.is_owner = true,

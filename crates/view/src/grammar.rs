@@ -90,6 +90,10 @@ pub enum Said {
     ClusterLink(Option<String>),
     /// Come in by this link.
     Accept(String),
+    /// List invitations, or revoke those that these arguments name.
+    Invitations(String),
+    /// Set the chat's name; `None`: show it.
+    ChatName(Option<String>),
     /// Everybody in the cluster.
     Residents,
     /// All its rooms.
@@ -312,6 +316,8 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         "accept" => Said::Accept(some(rest).ok_or_else(|| incomplete(command))?),
         "link" if first == "cluster" => Said::ClusterLink(some(split(more).0)),
         "link" => Said::Link(some(first)),
+        "invitations" => Said::Invitations(rest.to_owned()),
+        "chatname" => Said::ChatName(some(rest)),
         "people" if first == "rooms" => Said::Places,
         "people" => Said::Residents,
         "suspend" => Said::Suspend(person(command, first)?, more.to_owned()),

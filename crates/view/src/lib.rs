@@ -26,6 +26,7 @@ mod asked;
 mod pages;
 mod saying;
 pub mod affairs;
+mod invitations;
 mod owner;
 mod rooms;
 mod show;

@@ -11,6 +11,7 @@ mod account;
 mod action;
 mod conversation;
 mod entry;
+mod invitation;
 mod snapshot;
 
 pub use account::{
@@ -22,4 +23,5 @@ pub use conversation::{
     Presence, Role,
 };
 pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
+pub use invitation::{ChatSummary, InvitationSummary};
 pub use snapshot::{ConnectionState, Notification, ServerStatus, Snapshot};

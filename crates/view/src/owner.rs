@@ -2,7 +2,7 @@
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::PeopleOfCluster;
-use chatty_core::chat::features::invite::{Invite, UseInvitation};
+use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::chat::features::owner::Own;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::client::Ask;
@@ -18,9 +18,6 @@ use crate::grammar::Said;
 use crate::lists::listed;
 use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::view::View;
-
-/// An invitation that is made here is good for a week.
-pub(crate) const GOOD_MS: u64 = 7 * 86_400_000;
 
 impl View {
     /// By a link: it is shown to the server while there is no account, and used as soon as there is one.
@@ -94,8 +91,7 @@ impl View {
     ) -> Result<(), &'static str> {
         let people: u32 =
             people.unwrap_or("1").parse().map_err(|_| "for how many people? /link 4")?;
-        let until_ms = self.clock_ms().saturating_add(GOOD_MS);
-        self.ask_feature(front, Asked::Links, &Invite { room, until_ms, people });
+        self.ask_feature(front, Asked::Links, &self.new_invitation(room, people));
         Ok(())
     }
 
@@ -115,14 +111,6 @@ impl View {
         };
         let appoint = Appoint { room: RoomId::cluster(), account: person.account, rank };
         self.ask_feature(conv, Asked::Done(text), &appoint);
-    }
-
-    /// The link that was made.
-    pub(crate) fn tell_links(&mut self, conv: ConversationId) {
-        let links: Vec<&str> = self.affairs.links.iter().map(Secret::reveal).collect();
-        let text =
-            format!("whoever opens one of these within a week comes in:\n{}", links.join("\n"));
-        self.tell(conv, EntryKind::Info, text);
     }
 
     /// Who is in the cluster.

@@ -23,6 +23,7 @@ impl View {
     pub fn snapshot(&self, look: &Viewport) -> Snapshot {
         Snapshot {
             me: self.client.called().to_owned(),
+            chat: self.affairs.chat.clone(),
             connection: self.troubles.standing(self.now),
             servers: self.servers_seen(),
             conversations: self.list(),

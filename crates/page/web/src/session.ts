@@ -38,6 +38,7 @@ export class Session {
   #coming: Coming = {};
   #timer: ReturnType<typeof setTimeout> | undefined;
   #is_drawing = false;
+  #allows_guests = false;
   /** Whether nobody sees this page. A machine that replaces another one has to be told. */
   #is_hidden = false;
 
@@ -102,6 +103,11 @@ export class Session {
   /** What was settled, or looked at, beside the conversations. */
   affairs(): AccountState {
     return JSON.parse(this.#machine.affairs()) as AccountState;
+  }
+
+  /** Whether people without an invitation can join at this address. False while that is unknown. */
+  allowsGuests(): boolean {
+    return this.#allows_guests;
   }
 
   /** What the word before the cursor may become. */
@@ -212,7 +218,8 @@ export class Session {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
       const answer = await this.#tab.fetch(`${this.#tab.origin}/cluster.json`, { signal });
-      const { pages } = (await answer.json()) as { pages: string[] };
+      const { pages, guests } = (await answer.json()) as { pages: string[]; guests?: string };
+      this.#allows_guests = guests !== "no";
       this.#kept?.keep_pages(pages);
       return pages;
     } catch {

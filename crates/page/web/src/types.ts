@@ -6,6 +6,8 @@ export type AccountAction = { "register": [string, string] }
   | { "change_password": [string, string] }
   | { "revoke_device": string }
   | { "invite": [string | null, number] }
+  | { "revoke_invitation": string } | "revoke_all_invitations" | "load_invitations"
+  | { "set_chat_name": string }
   | { "suspend": [string, string] }
   | { "unsuspend": string }
   | { "release_name": string }
@@ -21,6 +23,10 @@ devices: Array<DeviceSummary>,
 is_owner: boolean,
 /** The latest invitation: one link for programs, and one for each web address. */
 links: Array<string>,
+/** The invitation of `links`. Older servers do not describe it. */
+created_invitation: InvitationSummary | null,
+/** The active invitations that the user can revoke, newest first. */
+invitations: Array<InvitationSummary>,
 /** The cluster's users, sorted by account. */
 users: Array<UserSummary>,
 /** The cluster's rooms, sorted by id. */
@@ -94,6 +100,15 @@ author: string,
 text: string,
 };
 
+export type ChatSummary = {
+/** The name that the owner gave it. */
+name: string | null,
+/** Whether the user is the owner. */
+is_owner: boolean,
+/** Whether the user can invite people who have no account. */
+can_invite: boolean,
+};
+
 export type ConnectionState = "connected"
   | { "connecting": {
 /** Time since the connection was lost, or since the start. */
@@ -144,6 +159,25 @@ export type EntryId = number;
 export type EntryKind = "message" | "emote" | "notice" | "event" | "info" | "error";
 
 export type HistoryState = "loaded" | "unloaded" | "loading" | "complete";
+
+export type InvitationSummary = {
+/** What to revoke it by. */
+id: string,
+/** The nickname of the user who created it. */
+creator: string,
+/** Whether it leads to a room, and not only to the chat. */
+has_room: boolean,
+/** The name of that room, unless it is private and the user is outside it. */
+room: string | null,
+/** When it expires, in unix milliseconds. */
+expires_ms: number,
+/** How many people it is for. */
+people: number,
+/** How many have used it. */
+used: number,
+/** Whether it admits people without an account where guests are not allowed. */
+admits_newcomers: boolean,
+};
 
 export type Member = {
 /** Their account. */
@@ -203,6 +237,8 @@ is_current: boolean,
 export type Snapshot = {
 /** The user's nickname. */
 me: string,
+/** The chat's name, and the user's role in it. */
+chat: ChatSummary,
 /** The state of the connection to the cluster. */
 connection: ConnectionState,
 /** The cluster's servers, sorted by name. */

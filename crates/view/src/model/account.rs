@@ -2,11 +2,12 @@
 
 use chatty_core::chat::features::census::{Kind, Place, Resident, Seen};
 use chatty_core::chat::features::devices::{Device, Whose};
+use chatty_core::chat::features::invite::InvitationInfo;
 use chatty_core::id::{AccountId, DeviceId, RoomId};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::{Presence, Role};
+use super::{ChatSummary, InvitationSummary, Presence, Role};
 use crate::affairs::errands::Begun;
 
 /// A request about the user's account, or about the cluster.
@@ -28,6 +29,14 @@ pub enum AccountAction {
     RevokeDevice(#[cfg_attr(feature = "ts", ts(type = "string"))] DeviceId),
     /// Creates an invitation to a room, or only to the cluster, for this many people.
     Invite(#[cfg_attr(feature = "ts", ts(type = "string | null"))] Option<RoomId>, u32),
+    /// Revokes an invitation, given its ID or its link.
+    RevokeInvitation(String),
+    /// Revokes all of [`AccountState::invitations`].
+    RevokeAllInvitations,
+    /// Loads [`AccountState::invitations`].
+    LoadInvitations,
+    /// Sets the chat's name. An empty one removes it.
+    SetChatName(String),
     /// Suspends a user, with a reason.
     Suspend(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId, String),
     /// Lifts a suspension.
@@ -63,6 +72,16 @@ pub struct AccountState {
     /// The latest invitation: one link for programs, and one for each web address.
     #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
     pub links: Vec<Secret>,
+    /// The invitation of `links`. Older servers do not describe it.
+    pub created_invitation: Option<InvitationSummary>,
+    /// The active invitations that the user can revoke, newest first.
+    pub invitations: Vec<InvitationSummary>,
+    /// The same as the server sent them.
+    #[serde(skip)]
+    pub(crate) listed: Vec<InvitationInfo>,
+    /// See [`Snapshot::chat`](super::Snapshot::chat).
+    #[serde(skip)]
+    pub(crate) chat: ChatSummary,
     /// The cluster's users, sorted by account.
     pub users: Vec<UserSummary>,
     /// The cluster's rooms, sorted by id.

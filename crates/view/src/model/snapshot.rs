@@ -3,7 +3,7 @@
 use chatty_core::id::Slot;
 use serde::Serialize;
 
-use super::{ActiveConversation, ConversationId, ConversationSummary};
+use super::{ActiveConversation, ChatSummary, ConversationId, ConversationSummary};
 
 /// Everything that a front end draws.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -12,6 +12,8 @@ use super::{ActiveConversation, ConversationId, ConversationSummary};
 pub struct Snapshot {
     /// The user's nickname.
     pub me: String,
+    /// The chat's name, and the user's role in it.
+    pub chat: ChatSummary,
     /// The state of the connection to the cluster.
     pub connection: ConnectionState,
     /// The cluster's servers, sorted by name.

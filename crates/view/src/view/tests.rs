@@ -4,6 +4,7 @@ mod connection;
 mod errands;
 mod going;
 mod habits;
+mod invitations;
 mod list;
 mod reading;
 mod saying;

@@ -23,9 +23,11 @@ interface Props {
   talk: Talk;
   /** Forgets the account in this browser. */
   leave: () => void;
+  /** Whether the user opened the owner's link. They are then asked to name the chat. */
+  isNewOwner?: boolean;
 }
 
-export function App({ talk, leave }: Props) {
+export function App({ talk, leave, isNewOwner = false }: Props) {
   const [, redraw] = useReducer((drawn: number) => drawn + 1, 0);
   const draw = useCallback(() => redraw(undefined), []);
   const pane = useMemo(() => new Pane(talk), [talk]);
@@ -77,7 +79,11 @@ export function App({ talk, leave }: Props) {
   // With the first picture, not after it: a change in between would not be drawn.
   useLayoutEffect(() => talk.onChange(draw), [talk]);
   useEffect(write, [hasKeys]);
-  useEffect(() => showCalls(calls, front?.name ?? ""), [calls, front?.name]);
+  const { name: chatName, is_owner: isOwner } = screen.chat;
+  useEffect(() => showCalls(calls, front?.name ?? "", chatName), [calls, front?.name, chatName]);
+  useEffect(() => {
+    if (isNewOwner && isOwner && chatName === null) setOpen("chat_name");
+  }, [isNewOwner, isOwner]);
   useEffect(() => {
     return talk.onCall((one) => {
       call(one, (conv) => act({ open: conv }));
@@ -109,6 +115,7 @@ export function App({ talk, leave }: Props) {
       jump={() => setOpen("jump")}
       browse={() => setOpen("group")}
       invite={() => setOpen("invite_all")}
+      rename={() => setOpen("chat_name")}
       me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}
     />
   );

@@ -13,8 +13,8 @@ const APART_MS = 2000;
 const LETTERS = 200;
 
 /** Shows in the window's title and icon how many lines call. */
-export function showCalls(calls: number, where: string): void {
-  document.title = `${calls ? `(${countOf(calls)}) ` : ""}${where ? `${where} · ` : ""}chatty`;
+export function showCalls(calls: number, where: string, chat: string | null): void {
+  document.title = `${calls ? `(${countOf(calls)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   const wanted = calls ? "/icon-calls.svg" : "/icon.svg";
   if (icon && icon.getAttribute("href") !== wanted) icon.setAttribute("href", wanted);

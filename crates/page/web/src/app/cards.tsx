@@ -191,7 +191,7 @@ export function RoomCard(props: RoomProps) {
       )}
       <div class="menu">
         {isRoom && <button onClick={does("/pins")}>Pinned lines</button>}
-        {isOp && <button onClick={invite}>Invite people</button>}
+        {isOp && <button onClick={invite}>Invite to this room</button>}
         {isRoom && !isOp && !front.is_private && <CopyLink room={front.name} />}
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
         {front.is_private ? (
@@ -277,7 +277,7 @@ function CopyLink({ room }: { room: string }) {
   const [isCopied, setCopied] = useState(false);
   return (
     <button onClick={() => void navigator.clipboard.writeText(linkTo(room)).then(() => setCopied(true))}>
-      {isCopied ? "The link is copied" : "Copy a link to invite people"}
+      {isCopied ? "Link copied" : "Copy link to this room"}
     </button>
   );
 }

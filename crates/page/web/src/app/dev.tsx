@@ -6,6 +6,7 @@ import { App } from "./app";
 import { guardComposition } from "./composition";
 import { Enter } from "./enter";
 import { FakeSession, line } from "./fake";
+import { Invitation } from "./invitation";
 import { linkOf } from "./links";
 
 guardComposition();
@@ -27,6 +28,9 @@ switch (asked.get("scene")) {
     break;
   case "shut":
     render(<Enter link={linkOf(location.hash)} isShut come={open} />, document.body);
+    break;
+  case "invitation":
+    render(<Invitation link={{ join: "secret" }} isShut come={open} />, document.body);
     break;
   case "locked":
     render(

@@ -6,6 +6,7 @@ import type {
   AccountAction,
   AccountState,
   ChatNotification,
+  ChatSummary,
   ConversationId,
   ConversationSummary,
   ActiveConversation,
@@ -56,11 +57,15 @@ export class FakeSession implements Talk {
   /** Why nothing can be said; empty: it can. */
   refusal = "";
   rank: Role = "member";
+  chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
+  guests = true;
   #affairs: AccountState = {
     status: "idle",
     devices: [],
     is_owner: false,
     links: [],
+    created_invitation: null,
+    invitations: [],
     users: [],
     rooms: [],
   };
@@ -81,7 +86,7 @@ export class FakeSession implements Talk {
   act(act: Action): void {
     this.acts.push(act);
     const front = this.#front;
-    if (act === "submit") this.#enter();
+    if (act === "submit" || act === "submit_confirmed") this.#enter();
     else if (act === "load_older") this.#older();
     else if (act === "load_first_unread") this.#toNew();
     else if (act === "quit") this.standing = { closed: "" };
@@ -116,6 +121,7 @@ export class FakeSession implements Talk {
   show(look: Viewport): Snapshot {
     return structuredClone({
       me: this.me,
+      chat: this.chat,
       connection: this.standing,
       servers: this.servers,
       conversations: this.#places.map((place) => this.#entry(place)),
@@ -126,6 +132,10 @@ export class FakeSession implements Talk {
 
   affairs(): AccountState {
     return structuredClone(this.#affairs);
+  }
+
+  allowsGuests(): boolean {
+    return this.guests;
   }
 
   complete(before: string): string[] {
@@ -286,11 +296,33 @@ export class FakeSession implements Talk {
       } else {
         if ("revoke_device" in affair)
           affairs.devices = affairs.devices.filter((device) => device.id !== affair.revoke_device);
-        if ("invite" in affair) affairs.links = [`${location.origin}/#join/000038n377p41b4z2fw0n4rp1j`];
+        if ("invite" in affair) this.#invite(...affair.invite);
+        if ("revoke_invitation" in affair)
+          affairs.invitations = affairs.invitations.filter(({ id }) => id !== affair.revoke_invitation);
+        if ("set_chat_name" in affair) this.chat.name = affair.set_chat_name || null;
         affairs.status = "done";
       }
       this.changed();
     }, this.#delay);
+  }
+
+  #invite(roomId: string | null, people: number): void {
+    const affairs = this.#affairs;
+    const room = roomId === null ? null : (this.place({ room: roomId })?.name ?? null);
+    const created = {
+      id: String(this.acts.length).padStart(12, "0"),
+      creator: this.me,
+      has_room: room !== null,
+      room,
+      expires_ms: NOW + 7 * 24 * 60 * MINUTE,
+      people,
+      used: 0,
+      admits_newcomers: this.chat.can_invite,
+    };
+    // The address of another server, as after a failover.
+    affairs.links = ["http://127.0.0.1:7402/#join/000038n377p41b4z2fw0n4rp1j"];
+    affairs.created_invitation = created;
+    affairs.invitations.unshift(created);
   }
 
   /** The cluster belongs to the person at this page. */
@@ -302,6 +334,7 @@ export class FakeSession implements Talk {
       rooms: decks(),
     });
     this.rank = "founder";
+    Object.assign(this.chat, { is_owner: true, can_invite: true });
     this.changed();
   }
 

@@ -2,6 +2,7 @@
 
 const PATHS = {
   close: "M6 6l12 12M18 6 6 18",
+  edit: "M4 20l1-4L16 5l3 3L8 19z",
   plus: "M12 5v14M5 12h14",
   menu: "M4 7h16M4 12h16M4 17h16",
 };

@@ -17,7 +17,8 @@ export function linkOf(hash: string): Link | null {
 }
 
 /** Whether the link lets somebody in who has no account. */
-export const letsIn = (link: Link | null) => link !== null && ("join" in link || "own" in link);
+export const letsIn = (link: Link | null): link is { join: string } | { own: string } =>
+  link !== null && ("join" in link || "own" in link);
 
 /** The link of a room that is open to everybody. */
 export const linkTo = (room: string) => `${location.origin}/#${encodeURIComponent(room)}`;
@@ -25,10 +26,15 @@ export const linkTo = (room: string) => `${location.origin}/#${encodeURIComponen
 /** The link to somebody, even if he changes his name. */
 export const linkToPerson = (account: string) => `${location.origin}/#person/${account}`;
 
-/** One of the links of an invitation: the one to this page if there is one, or else another one. */
-export function pageOf(links: string[]): string | undefined {
-  return (
-    links.find((link) => link.startsWith(`${location.origin}/`)) ??
-    links.find((link) => link.startsWith("http"))
-  );
+/**
+ * The link to share, given those that the server returned. Browsers keep a separate account for each address, so it
+ * uses the address of this tab, whichever server the tab is connected to. If only this machine can open that address,
+ * a public one is preferred.
+ */
+export function webLinkOf(links: string[]): string | undefined {
+  const secret = links[0]?.split("/").pop();
+  if (secret === undefined) return undefined;
+  const isPublic = (link: string) => link.startsWith("https://");
+  const own = `${location.origin}/#join/${secret}`;
+  return [own, ...links].find(isPublic) ?? own;
 }

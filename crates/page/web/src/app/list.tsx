@@ -15,12 +15,15 @@ interface Props {
   jump: () => void;
   browse: () => void;
   invite: () => void;
+  /** Lets the owner name the chat. */
+  rename: () => void;
   /** Opens what concerns oneself. */
   me: (beside: Element) => void;
 }
 
-export function List({ screen, go, jump, browse, invite, me }: Props) {
-  const { conversations: list, servers } = screen;
+export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
+  const { conversations: list, servers, chat } = screen;
+  const name = <b dir="auto">{chat.name ?? "chatty"}</b>;
   const front = list.find((entry) => entry.is_active);
   const rover = useRover(
     list.map((entry) => keyOf(entry.id)),
@@ -50,7 +53,15 @@ export function List({ screen, go, jump, browse, invite, me }: Props) {
     <nav class="list" aria-label="Rooms and people">
       <header>
         <Mark servers={servers} />
-        <b>chatty</b>
+        {chat.is_owner ? (
+          <button onClick={rename} aria-haspopup="dialog" title="Rename the chat">
+            {name}
+            <Icon name="edit" />
+            <span class="unseen"> Rename the chat</span>
+          </button>
+        ) : (
+          name
+        )}
         {mine && <small>{mine.name}</small>}
       </header>
       <button class="jump" onClick={jump}>

@@ -9,6 +9,7 @@ import { App } from "./app";
 import { guardComposition } from "./composition";
 import { Enter } from "./enter";
 import { areGuestsOut } from "./guests";
+import { Invitation } from "./invitation";
 import { type Link, letsIn, linkOf } from "./links";
 import { onLogout, own } from "./own";
 import { type Talk, keyOf } from "./talk";
@@ -59,8 +60,8 @@ const endOf = (standing: ConnectionState) =>
 
 function show(talk: Session): void {
   isAtDoor = false;
-  render(<App talk={talk} leave={() => void leave(talk)} />, document.body);
   const link = linkOf(location.hash);
+  renderApp(talk, link);
   // The session itself uses invitations, since some doors are shut without one. An invitation stays in the address
   // until a server has let its person in: he may have to log in first.
   if (letsIn(link)) void until(talk, () => standingOf(talk) === "connected").then(takeLink);
@@ -68,6 +69,11 @@ function show(talk: Session): void {
     takeLink();
     if (link) void follow(talk, link);
   }
+}
+
+function renderApp(talk: Session, link: Link | null): void {
+  const isNewOwner = link !== null && "own" in link;
+  render(<App talk={talk} leave={() => void leave(talk)} isNewOwner={isNewOwner} />, document.body);
 }
 
 /** Forgets here who the person was. */
@@ -81,9 +87,14 @@ async function door(why = ""): Promise<void> {
   isAtDoor = true;
   isShut ??= await areGuestsOut();
   const { hash } = location;
+  const link = linkOf(hash);
   // Another link begins a new form.
+  if (letsIn(link)) {
+    render(<Invitation key={hash} {...{ link, isShut, why, come }} name={own.name} />, document.body);
+    return;
+  }
   render(
-    <Enter key={hash} link={linkOf(hash)} isShut={isShut} name={own.name} why={why} come={come} />,
+    <Enter key={hash} link={link} isShut={isShut} name={own.name} why={why} come={come} />,
     document.body,
   );
 }
@@ -142,5 +153,7 @@ addEventListener("hashchange", () => {
     return;
   }
   const link = own.name && session ? takeLink() : null;
-  if (link && session) void follow(session, link);
+  if (!link || !session) return;
+  renderApp(session, link);
+  void follow(session, link);
 });

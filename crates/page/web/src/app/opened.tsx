@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import type { Action, Snapshot } from "../types";
 import { AccountSheet, type Wish } from "./account";
 import { PersonCard, RoomCard } from "./cards";
+import { ChatNameSheet } from "./chat-name";
 import { GroupSheet } from "./group";
 import { InviteSheet } from "./invite";
 import { Jump } from "./jump";
@@ -18,6 +19,7 @@ export type Open =
   | "keys"
   | "group"
   | "owner"
+  | "chat_name"
   /** Into the room in front, or into the cluster alone. */
   | "invite"
   | "invite_all"
@@ -55,7 +57,9 @@ export function Opened(props: Props) {
   if (open === "group") return <GroupSheet {...{ screen, command, onClose }} />;
   if (open === "owner")
     return <OwnerSheet {...{ talk, now, onClose }} invite={() => setOpen("invite_all")} />;
-  if (open === "invite_all") return <InviteSheet {...{ talk, onClose }} into={null} />;
+  if (open === "invite" || open === "invite_all")
+    return <InviteSheet {...{ talk, screen, onClose }} toRoom={open === "invite"} />;
+  if (open === "chat_name") return <ChatNameSheet {...{ talk, onClose }} name={screen.chat.name} />;
   if (open === "list" || open === "home") {
     return (
       <Sheet name="Rooms and people" look="drawer" isHome={open === "home"} onClose={onClose}>
@@ -64,7 +68,6 @@ export function Opened(props: Props) {
     );
   }
   if (!front) return null;
-  if (open === "invite") return <InviteSheet {...{ talk, onClose }} into={front} />;
   if (open === "crowd") {
     return (
       <Sheet name={`People in ${front.name}`} look="drawer right" onClose={onClose}>

@@ -6,6 +6,8 @@ export interface Talk {
   act(act: Action): void;
   show(look: Viewport): Snapshot;
   affairs(): AccountState;
+  /** Whether people without an invitation can join at this address. False while that is unknown. */
+  allowsGuests(): boolean;
   complete(before: string): string[];
   onChange(then: () => void): () => void;
   onCall(then: (call: ChatNotification) => void): () => void;

@@ -90,16 +90,6 @@ test("among all people, too, the owner frees the names of guests who are away, a
   expect(await acts(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
-test("whoever makes a link is told for how many people it is, whatever he typed", async () => {
-  const page = await chatty.open("/?scene=owner");
-  await page.getByRole("button", { name: "About deck" }).click();
-  await page.getByRole("dialog").getByRole("button", { name: "Invite people" }).click();
-  await page.getByLabel("For how many people?").fill("ten");
-  await page.keyboard.press("Enter");
-  await page.getByText("one person in all").waitFor();
-  expect(await acts(page)).toContainEqual({ account: { invite: ["room-deck", 1] } });
-});
-
 test("a private group is made of those who are clicked and those who are typed", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: "Browse or create" }).click();

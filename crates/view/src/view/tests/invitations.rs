@@ -1,0 +1,74 @@
+//! Listing and revoking invitations, and the chat's name.
+
+use chatty_core::chat::features::chat_name::{ChatInfo, SetChatName};
+use chatty_core::chat::features::invite::{
+    InvitationInfo, InvitationList, ListInvitations, RevokeInvitations,
+};
+
+use super::*;
+use crate::model::{AccountAction, RequestStatus};
+
+fn started() -> Face {
+    let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
+    face.act(Action::Open(room("deck")));
+    face
+}
+
+fn output(face: &mut Face, command: &str) -> String {
+    face.types(command);
+    face.lines().pop().unwrap().0
+}
+
+fn receive_piece(face: &mut Face, id: &str, is_first: bool) {
+    let mut info = InvitationInfo::default();
+    (info.id, info.creator, info.people) = (id.parse().unwrap(), "ann".into(), 5);
+    (info.expires_ms, info.admits_newcomers) = (face.view.clock_ms() + 3 * 86_400_000, true);
+    let mut piece = InvitationList::default();
+    (piece.invitations, piece.is_first) = (vec![info], is_first);
+    face.item(Item::Fact(piece.fact()));
+}
+
+#[test]
+fn the_list_is_put_together_from_its_pieces_and_replaces_the_one_before() {
+    let mut face = started();
+    assert_eq!(output(&mut face, "/invitations"), "You have no active invitations.");
+    for (id, is_first) in [("00000000000a", true), ("00000000000b", true), ("00000000000c", false)]
+    {
+        receive_piece(&mut face, id, is_first);
+    }
+    let list = output(&mut face, "/invitations");
+    let entries =
+        ["b", "c"].map(|id| format!("  00000000000{id}  by ann, 0 of 5 used, expires in 3 days"));
+    assert_eq!(list.lines().skip(1).collect::<Vec<_>>(), entries);
+    assert_eq!(face.view.account().invitations[1].id, "00000000000c");
+}
+
+#[test]
+fn an_invitation_is_revoked_by_a_command_or_an_action_and_bad_input_is_explained() {
+    let mut face = started();
+    assert!(
+        output(&mut face, "/invitations revoke 00000000000a").starts_with("Invitation revoked.")
+    );
+    assert!(output(&mut face, "/invitations revoke").starts_with("Type /invitations for the list"));
+    face.act(Action::Account(AccountAction::RevokeInvitation("tea".into())));
+    let status = &face.view.account().status;
+    assert!(
+        matches!(status, RequestStatus::Failed(why) if why.starts_with("That is not an invitation."))
+    );
+    face.act(Action::Account(AccountAction::RevokeAllInvitations));
+    let id = RevokeInvitations::Id("00000000000a".parse().unwrap());
+    assert_eq!(face.asked::<RevokeInvitations>(), [id, RevokeInvitations::All]);
+    assert_eq!(face.asked::<ListInvitations>().len(), 1, "the list is reloaded after the action");
+}
+
+#[test]
+fn the_chat_s_name_is_set_and_shown() {
+    let mut face = started();
+    face.types("/chatname The Ship");
+    assert_eq!(face.asked::<SetChatName>(), [SetChatName { name: "The Ship".into() }]);
+    let mut info = ChatInfo::default();
+    info.name = Some("The Ship".into());
+    face.item(Item::Fact(info.fact()));
+    assert_eq!(face.view.snapshot(&Viewport::default()).chat.name, info.name);
+    assert_eq!(output(&mut face, "/chatname"), "This chat is called The Ship.");
+}
