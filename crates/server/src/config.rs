@@ -7,6 +7,7 @@ mod duplicate;
 mod keys;
 mod level;
 mod pasted;
+mod proxies;
 mod template;
 mod web;
 
@@ -26,6 +27,7 @@ use toml::de::DeValue;
 use crate::files::{self, FileError};
 
 use keys::{Section, Source, shown};
+pub use proxies::Proxies;
 pub(crate) use template::template;
 use web::Listed;
 pub(crate) use web::is_loopback;

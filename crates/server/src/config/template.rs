@@ -85,7 +85,7 @@ token_key = "token.key"
 #   key = "/etc/letsencrypt/live/chat.example.org/privkey.pem"
 # Of the other servers' pages, each [[servers]] below may say so: page = "https://s2.example.org"
 # listen = [{page}]
-# IP addresses of proxies in front of it, whose X-Forwarded-For is believed.
+# Addresses or networks ("172.18.0.0/16") of proxies in front of it, whose X-Forwarded-For is believed.
 # trusted_proxies = []
 # Whether people without an account may come in through the page. With "no" they need an invitation.
 # If nothing is said they may on loopback, and not elsewhere.

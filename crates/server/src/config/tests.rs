@@ -91,8 +91,8 @@ fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
         ("# listen = [", "listen = [\"443\", ", "web.listen: \"443\" is not address:port"),
         (
             "# trusted_proxies = []",
-            "trusted_proxies = \"10.0.0.0/8\"",
-            "web.trusted_proxies: \"10.0.0.0/8\" is no IP address",
+            "trusted_proxies = \"10.0.0.0/33\"",
+            "web.trusted_proxies: \"10.0.0.0/33\" is not an IP address or a network",
         ),
         ("# guests = \"yes\"", "guests = \"maybe\"", "use \"yes\" or \"no\""),
         ("# trusted_proxies = []", "key = \"a\"", "web.key: a key needs its certificate"),
@@ -171,7 +171,7 @@ fn the_page_is_on_loopback_by_itself_and_elsewhere_only_where_it_is_named() {
     assert_eq!(here.pages, pages);
 
     let out = text().replace("127.0.0.1:740", "10.0.0.1:740");
-    assert_eq!(web(&out), Web::default());
+    assert_eq!(web(&out), Web { addresses: vec![None; 3], ..Web::default() });
     let named = out
         .replace("# trusted_proxies = []", "listen = \"0.0.0.0:443\"\naddress = \"https://one\"")
         .replace("\"10.0.0.1:7401\"", "\"10.0.0.1:7401\"\npage = \"https://two\"");

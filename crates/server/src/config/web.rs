@@ -7,7 +7,7 @@ use chatty_core::id::Slot;
 pub use chatty_core::io::Guests;
 
 use super::keys::{Place, Section};
-use super::{Config, ConfigError};
+use super::{Config, ConfigError, Proxies};
 
 /// The keys of the section.
 const KEYS: [&str; 6] = ["listen", "address", "certificate", "key", "trusted_proxies", "guests"];
@@ -22,7 +22,7 @@ pub struct Web {
     /// What browsers are shown.
     pub certificate: Option<Certificate>,
     /// Whose `X-Forwarded-For` is believed.
-    pub trusted_proxies: Vec<IpAddr>,
+    pub trusted_proxies: Proxies,
     /// Whether people without an account may come in here.
     pub guests: Guests,
     /// The pages of all servers as far as they are known, each once and this server's first.
@@ -101,12 +101,9 @@ pub(super) fn web(
         Some((text, at)) => Some(page(&text).map_err(|what| at.wrong(what))?),
     };
     let certificate = certificate(&mut given)?;
-    let mut trusted_proxies = Vec::new();
+    let mut trusted_proxies = Proxies::default();
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
-        let proxy: IpAddr = text.parse().map_err(|_| {
-            at.wrong(format!("{text:?} is no IP address; use those of the proxies, one by one"))
-        })?;
-        trusted_proxies.push(proxy.to_canonical());
+        trusted_proxies.add(&text).map_err(|what| at.wrong(what))?;
     }
     // Without encryption only this machine can use an address, unless a proxy stands in front.
     let is_out = !trusted_proxies.is_empty()

@@ -8,7 +8,7 @@ use chatty_core::id::Slot;
 use hyper::HeaderMap;
 use hyper::header::{AsHeaderName, HOST, ORIGIN};
 
-use crate::config::{Config, is_loopback};
+use crate::config::{Config, Proxies, is_loopback};
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
@@ -84,7 +84,7 @@ impl Origins {
 }
 
 /// The client's address: that of the connection, unless it comes through a proxy that is trusted to know.
-pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &[IpAddr]) -> IpAddr {
+pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> IpAddr {
     let mut client = peer.to_canonical();
     let values = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
     let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
@@ -217,7 +217,9 @@ mod tests {
     fn only_a_trusted_proxy_says_whose_address_it_is() {
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
         let (proxy, stranger) = (ip("10.0.0.9"), ip("10.0.0.8"));
-        let trusted = [proxy, ip("127.0.0.1")];
+        let mut trusted = Proxies::default();
+        trusted.add("10.0.0.9").unwrap();
+        trusted.add("127.0.0.0/8").unwrap();
         let client = |peer: IpAddr, said: &[&str]| {
             let said: Vec<_> = said.iter().map(|said| (FORWARDED_FOR, *said)).collect();
             client(peer, &headers(&said), &trusted).to_string()

@@ -1,0 +1,66 @@
+//! `trusted_proxies`: the addresses and networks whose `X-Forwarded-For` header is believed.
+
+use std::net::IpAddr;
+
+use ipnet::IpNet;
+
+/// The trusted proxies. A single address is stored as a network of one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Proxies(Vec<IpNet>);
+
+impl Proxies {
+    /// Adds an address, or a network in CIDR notation.
+    ///
+    /// # Errors
+    /// What is wrong with the text, and what to write instead.
+    pub fn add(&mut self, text: &str) -> Result<(), String> {
+        let single = text.parse().map(|address: IpAddr| address.to_canonical().into());
+        let problem = match single.or_else(|_| text.parse::<IpNet>()) {
+            Ok(network) if network.prefix_len() > 0 => {
+                self.0.push(network);
+                return Ok(());
+            }
+            Ok(_) => "would let anyone forge their address",
+            Err(_) => "is not an IP address or a network",
+        };
+        Err(format!(
+            "{text:?} {problem}; use the proxy's address or network, as in \"127.0.0.1\" or \"172.18.0.0/16\""
+        ))
+    }
+
+    /// Whether a connection from this address comes from a trusted proxy.
+    pub fn contains(&self, address: &IpAddr) -> bool {
+        self.0.iter().any(|network| network.contains(&address.to_canonical()))
+    }
+
+    /// Whether no proxy is trusted.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn addresses_and_networks_match_exactly_their_members() {
+        let mut proxies = Proxies::default();
+        for text in ["::ffff:10.0.0.9", "172.16.0.0/12", "fd00:1::/64"] {
+            proxies.add(text).unwrap();
+        }
+        let is_trusted = |text: &str| proxies.contains(&text.parse().unwrap());
+        let inside = ["10.0.0.9", "172.31.255.255", "::ffff:172.16.0.1", "fd00:1::7"];
+        assert_eq!(inside.map(is_trusted), [true; 4]);
+        let outside = ["10.0.0.8", "172.32.0.0", "172.15.255.255", "fd00:2::7"];
+        assert_eq!(outside.map(is_trusted), [false; 4]);
+    }
+
+    #[test]
+    fn the_whole_internet_is_not_a_proxy() {
+        for text in ["0.0.0.0/0", "::/0"] {
+            let error = Proxies::default().add(text).unwrap_err();
+            assert!(error.contains("would let anyone forge"), "{error}");
+        }
+    }
+}
