@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use crate::logging;
 use crate::run::RunError;
 
 /// Counts the starts after damage, and when the last was: "2 1700000000".
@@ -29,6 +30,7 @@ pub(crate) fn start(damage: String) -> RunError {
         ));
     }
     tracing::warn!("starting again, to cut the damage out");
+    logging::flush();
     let error = Command::new(program(std::env::current_exe()))
         .args(std::env::args_os().skip(1))
         .env(COUNT, format!("{count} {now}"))

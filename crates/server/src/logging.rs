@@ -1,8 +1,14 @@
 //! Lines on standard error, each with the server's name: for people, or an object a line.
+//!
+//! A running server writes to standard error and standard output only through this module, which never blocks.
 
+mod queue;
+
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt;
 use std::io::{self, IsTerminal, Write};
 use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::Duration;
 
 use chatty_core::id::Slot;
 use serde::Serialize;
@@ -12,6 +18,10 @@ use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::{FormatTime, SystemTime};
 
 use crate::config::{LogConfig, LogFormat};
+use queue::{Entry, Queue};
+
+/// How long an exiting process waits for its log to be written.
+const FLUSH_LIMIT: Duration = Duration::from_secs(1);
 
 /// The log of this process, once it has begun.
 static LOG: OnceLock<Log> = OnceLock::new();
@@ -21,12 +31,18 @@ struct Log {
     format: LogFormat,
     level: Mutex<String>,
     set_filter: SetFilter,
+    queue: Queue,
 }
 
 type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
 
 /// Begins to log. A second call in a process changes nothing.
-pub(crate) fn start(name: &Slot, config: &LogConfig) {
+///
+/// # Errors
+/// The system refuses a thread.
+pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
+    let (server, format) = (name.clone(), config.format);
+    let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter(&config.level))
         .with_target(false)
@@ -38,7 +54,7 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) {
             let lines = lines
                 .with_ansi(io::stderr().is_terminal())
                 .with_timer(Named(name.clone()))
-                .with_writer(io::stderr)
+                .with_writer(Lines { queue: queue.clone(), json_head: None })
                 .with_filter_reloading();
             let handle = lines.reload_handle();
             let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
@@ -48,21 +64,73 @@ pub(crate) fn start(name: &Slot, config: &LogConfig) {
             let lines = lines
                 .json()
                 .flatten_event(true)
-                .with_writer(Objects { head: format!("{{\"server\":\"{name}\",") })
+                .with_writer(Lines {
+                    queue: queue.clone(),
+                    json_head: Some(format!("{{\"server\":\"{name}\",")),
+                })
                 .with_filter_reloading();
             let handle = lines.reload_handle();
             let set: SetFilter = Box::new(move |filter| handle.reload(filter).is_ok());
             lines.try_init().map(|()| set)
         }
     };
-    let Ok(set_filter) = begun else { return };
+    let Ok(set_filter) = begun else { return Ok(()) };
     let level = Mutex::new(config.level.clone());
-    let _ = LOG.set(Log { server: name.clone(), format: config.format, level, set_filter });
-    if config.format == LogFormat::Json {
-        std::panic::set_hook(Box::new(|panic| {
-            let line = object("ERROR", &panic.to_string()).unwrap_or_default();
-            let _ = writeln!(io::stderr(), "{line}");
-        }));
+    let _ = LOG.set(Log { server: name.clone(), format, level, set_filter, queue });
+    // The default hook writes to standard error directly.
+    std::panic::set_hook(Box::new(|panic| {
+        let thread = std::thread::current();
+        let mut message = format!("thread '{}' {panic}", thread.name().unwrap_or("<unnamed>"));
+        let backtrace = Backtrace::capture();
+        if backtrace.status() == BacktraceStatus::Captured {
+            message += &format!("\n{backtrace}");
+        }
+        write_stderr(object("ERROR", &message).unwrap_or(message));
+    }));
+    Ok(())
+}
+
+/// Runs on the writer thread. Errors are ignored: there is nowhere to report them.
+fn write_entry(server: &Slot, format: LogFormat, entry: Entry) {
+    let _ = match entry {
+        Entry::Stderr(line) => io::stderr().write_all(&line),
+        Entry::Stdout(line) => io::stdout().write_all(&line),
+        Entry::Dropped(count) => {
+            let message =
+                format!("{count} log lines were dropped: the log is not read fast enough");
+            let line = match format {
+                LogFormat::Human => {
+                    timestamp().map(|now| format!("{now} {server}  WARN {message}"))
+                }
+                LogFormat::Json => line(server, "WARN", &message),
+            };
+            io::stderr().write_all((line.unwrap_or(message) + "\n").as_bytes())
+        }
+    };
+}
+
+/// Prints a line on standard output, whatever the log level is.
+pub(crate) fn announce(message: String) {
+    let Some(log) = LOG.get() else { return };
+    let line = object("INFO", &message).unwrap_or(message) + "\n";
+    log.queue.push(Entry::Stdout(line.into_bytes()));
+}
+
+/// Writes a line on standard error, whatever the log level is. Once the log has started, this waits no longer than
+/// [`FLUSH_LIMIT`].
+pub(crate) fn write_stderr(line: impl fmt::Display) {
+    let Some(log) = LOG.get() else {
+        let _ = writeln!(io::stderr().lock(), "{line}");
+        return;
+    };
+    log.queue.push(Entry::Stderr(format!("{line}\n").into_bytes()));
+    flush();
+}
+
+/// Waits up to [`FLUSH_LIMIT`] for queued lines to be written. Call it before the process exits.
+pub(crate) fn flush() {
+    if let Some(log) = LOG.get() {
+        log.queue.flush(FLUSH_LIMIT);
     }
 }
 
@@ -96,9 +164,14 @@ struct Line<'a> {
     message: &'a str,
 }
 
-fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
+fn timestamp() -> Option<String> {
     let mut timestamp = String::new();
     SystemTime.format_time(&mut Writer::new(&mut timestamp)).ok()?;
+    Some(timestamp)
+}
+
+fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
+    let timestamp = timestamp()?;
     serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
 }
 
@@ -112,32 +185,32 @@ impl FormatTime for Named {
     }
 }
 
-/// Puts the name in front of an object's other fields.
-struct Objects {
-    head: String,
+/// Passes formatted lines to the queue.
+struct Lines {
+    queue: Queue,
+    /// Replaces the opening brace of a JSON line, to put the server's name before the other fields.
+    json_head: Option<String>,
 }
 
-struct Object<'a>(&'a str);
-
-impl<'a> MakeWriter<'a> for Objects {
-    type Writer = Object<'a>;
-    fn make_writer(&'a self) -> Object<'a> {
-        Object(&self.head)
+impl<'a> MakeWriter<'a> for Lines {
+    type Writer = &'a Self;
+    fn make_writer(&'a self) -> &'a Self {
+        self
     }
 }
 
-impl Write for Object<'_> {
+impl Write for &Lines {
     /// Takes a whole line at once, as it is given one.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        match line.strip_prefix(b"{") {
-            Some(rest) => io::stderr().write_all(&[self.0.as_bytes(), rest].concat())?,
-            None => io::stderr().write_all(line)?,
-        }
+        self.queue.push(Entry::Stderr(match (&self.json_head, line.strip_prefix(b"{")) {
+            (Some(head), Some(rest)) => [head.as_bytes(), rest].concat(),
+            _ => line.to_vec(),
+        }));
         Ok(line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        io::stderr().flush()
+        Ok(())
     }
 }
 

@@ -1,6 +1,6 @@
 //! One server, from its configuration to its end.
 
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -89,8 +89,10 @@ pub enum RunError {
 /// See [`RunError`].
 pub fn from_file(file: &Path) -> Result<(), RunError> {
     let config = config::load(file).map_err(CheckError::from)?;
-    logging::start(&config.name, &config.log);
-    run(config)
+    logging::start(&config.name, &config.log)?;
+    let done = run(config);
+    logging::flush();
+    done
 }
 
 /// Runs a server until SIGTERM or SIGINT.
@@ -238,9 +240,7 @@ impl Running {
         sources.spawn(accept(endpoint.clone(), greeter, sessions));
         sources.spawn(hints(endpoint.clone(), doors.clone()));
 
-        // A closed standard output is no reason to stop.
-        let told = format!("{name} listens on {listen}");
-        let _ = writeln!(io::stdout(), "{}", logging::object("INFO", &told).unwrap_or(told));
+        logging::announce(format!("{name} listens on {listen}"));
         tracing::info!(%listen, "listening");
         Ok(Self { endpoint, doors, driver, sources, renewer, _watchdog: watchdog, data })
     }

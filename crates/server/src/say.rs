@@ -6,6 +6,7 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use crate::files::FileError;
+use crate::logging;
 
 /// Writes a line. A reader who has gone wants no more, which is no failure.
 ///
@@ -23,5 +24,5 @@ pub(crate) fn say(line: impl Display) -> Result<(), FileError> {
 
 /// Writes a line for a person on standard error. If nobody can read it, the command goes on.
 pub(crate) fn tell(line: impl Display) {
-    let _ = writeln!(io::stderr().lock(), "{line}");
+    logging::write_stderr(line);
 }

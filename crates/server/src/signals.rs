@@ -8,6 +8,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use crate::certificate::Renewer;
 use crate::inbox::{Doors, Event};
+use crate::logging;
 use crate::reread::reread;
 
 /// Where signals are brought. Clones are the same.
@@ -59,10 +60,12 @@ impl Signals {
                 Some(_) => {
                     // What was acknowledged is on disk.
                     tracing::warn!("asked to stop a second time: ending at once");
+                    logging::flush();
                     std::process::exit(0);
                 }
                 None => {
                     tracing::info!("asked to stop before it had started");
+                    logging::flush();
                     std::process::exit(0);
                 }
             }
