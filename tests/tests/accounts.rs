@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::{Command, Output, Stdio};
 
-use chatty_tests::{TestCluster, programs, text};
+use chatty_tests::{Person, Terminal, TestCluster, programs, text};
 
 const ROOM: &str = "lobby";
 
@@ -109,4 +109,86 @@ fn whoever_logged_in_by_the_url_of_a_cluster_needs_it_no_more() {
     let sent = on_new_computer(&cluster, &["--nick", "ann", "send", ROOM, "from the laptop"]);
     assert!(sent.status.success(), "{sent:?}");
     assert_eq!(cluster.history("s1", ROOM)[0]["nick"], "ann");
+}
+
+/// The command of that user on another computer with the same hostname.
+fn on_twin(cluster: &TestCluster, person: &Person, arguments: &[&str]) -> Command {
+    let mut command = person.command(arguments);
+    command.env("XDG_STATE_HOME", cluster.folder().join("twin"));
+    command
+}
+
+#[test]
+fn computers_with_one_hostname_are_separate_devices() {
+    let cluster = TestCluster::up(1);
+    let password = file(&cluster, "password", "correct horse\n");
+    let ann = cluster.person("ann");
+    ann.ok(&["register", "--password-file", &password]);
+    let twin = |arguments: &[&str]| on_twin(&cluster, &ann, arguments).output().expect("it runs");
+    for _ in 0..2 {
+        assert!(twin(&["login", "ann", "--password-file", &password]).status.success());
+    }
+    let devices = ann.ok(&["devices"]);
+    assert_eq!(devices.len(), 2, "logging in again adds none: {devices:?}");
+    assert_ne!(devices[0]["name"], devices[1]["name"]);
+    let other = devices.iter().find(|device| device["this"] == false).expect("the twin");
+    ann.ok(&["devices", "--take-back", other["id"].as_str().expect("an id")]);
+    assert!(!twin(&["rooms"]).status.success());
+    ann.ok(&["rooms"]);
+}
+
+#[test]
+fn sessions_on_the_same_device_outlive_a_new_password_and_those_elsewhere_do_not() {
+    let cluster = TestCluster::up(1);
+    let old = file(&cluster, "old", "correct horse\n");
+    let both = file(&cluster, "both", "correct horse\nbattery staple\n");
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    ann.say(ROOM, "hello");
+    let here = ann.tail(ROOM);
+    let terminal = Terminal::start(&ann);
+    terminal.shows("hello");
+    ann.ok(&["register", "--password-file", &old]);
+    let laptop = ann.at("laptop");
+    laptop.ok(&["login", "ann", "--password-file", &old]);
+    let mut elsewhere = laptop.tail_with(&[ROOM, "--last", "1"]);
+    elsewhere.shows("hello");
+
+    ann.ok(&["password", "--password-file", &both]);
+    assert!(!elsewhere.wait_end().success());
+    bob.say(ROOM, "still there?");
+    here.shows("still there?");
+    terminal.shows("still there?");
+    ann.ok(&["rooms"]);
+}
+
+#[test]
+fn a_password_is_accepted_however_its_accents_are_typed_and_its_spaces_count() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.person("ann");
+    assert!(ann.feed(&["register"], "cafe\u{301}\u{a0}horse ".as_bytes()).status.success());
+    for (typed, is_right) in [("caf\u{e9} horse ", true), ("caf\u{e9} horse", false)] {
+        let login = ann.feed(&["login", "ann"], typed.as_bytes());
+        assert_eq!(login.status.success(), is_right, "{typed:?}: {login:?}");
+    }
+}
+
+#[test]
+fn a_terminal_offers_to_log_in_under_a_taken_name_and_a_script_gets_a_new_account() {
+    let cluster = TestCluster::up(1);
+    let password = file(&cluster, "password", "correct horse\n");
+    let ann = cluster.person("ann");
+    ann.ok(&["register", "--password-file", &password]);
+
+    let terminal = Terminal::run(&on_twin(&cluster, &ann, &[]));
+    terminal.shows("The name ann is taken");
+    terminal.says("wrong horse");
+    terminal.looks("a second prompt", |screen| screen.matches("password:").count() == 2);
+    terminal.says("correct horse");
+    terminal.shows(ROOM);
+    terminal.says("from the terminal");
+    ann.reads_soon(ROOM, &["from the terminal"]);
+    ann.at("server").say(ROOM, "from a script");
+    let history = ann.ok(&["history", ROOM]);
+    let nicks: Vec<&str> = history.iter().filter_map(|message| message["nick"].as_str()).collect();
+    assert!(nicks[0] == "ann" && nicks[1].starts_with("ann~"), "{nicks:?}");
 }

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use chatty_client::chat::accounts::{Device, Whose};
+use chatty_client::chat::accounts::{Device, PasswordReset, Whose};
 use chatty_client::identity::IdentityFile;
-use chatty_client::{Chat, Cluster, IdentityAt, Options, safe};
+use chatty_client::{Chat, Cluster, ConnectError, Events, IdentityAt, Options, OutboxAt, safe};
 use chatty_core::id::{AccountId, DeviceId};
 use serde::Serialize;
 
@@ -24,6 +24,16 @@ struct DeviceObject<'a> {
     name: &'a str,
     since: String,
     this: bool,
+    /// The resets of the account's password, on this device's object only.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    resets: Vec<ResetObject<'a>>,
+}
+
+#[derive(Serialize)]
+struct ResetObject<'a> {
+    /// `null` if the link was made on a server.
+    by: Option<&'a str>,
+    at: String,
 }
 
 pub async fn register(run: &Run, name: Option<&str>, file: Option<&Path>) -> Result<(), Trouble> {
@@ -41,29 +51,42 @@ pub async fn register(run: &Run, name: Option<&str>, file: Option<&Path>) -> Res
 
 pub async fn login(run: &Run, name: &str, file: Option<&Path>) -> Result<(), Trouble> {
     let password = Passwords::new(file)?.next("password")?;
+    let start = async |options| Chat::log_in(&run.cluster, options, name, password).await;
+    let (called, nick) = sign_in(run, name, start).await?;
+    let object = DoneObject { kind: "login", nick: Some(&called), ..Default::default() };
+    run.out.put(&object, |_| {
+        let called = safe::one_line(&called);
+        format!("you are {called} here: chatty --nick {}", safe::one_line(nick))
+    })?;
+    remember(&run.cluster);
+    Ok(())
+}
+
+/// Runs a session that `start` logs in, and stores the account on this computer. Returns the account's current name,
+/// and the `--nick` under which it is stored.
+pub async fn sign_in<'a>(
+    run: &Run,
+    name: &'a str,
+    start: impl AsyncFnOnce(Options) -> Result<(Chat, Events), ConnectError>,
+) -> Result<(String, &'a str), Trouble> {
     // The account is kept under its name; a suffix only tells it apart from others.
     let nick = name.split('~').next().unwrap_or(name);
     let options = run.args.options(Answers::Anywhere, PATIENCE)?;
-    let options = Options { nick: Some(nick.to_owned()), ..options };
+    let options = Options { nick: Some(nick.to_owned()), outbox: OutboxAt::Nowhere, ..options };
     let before = kept(&run.cluster, &options, nick);
-    let (chat, events) = Chat::log_in(&run.cluster, options, name, password).await?;
+    let (chat, events) = start(options).await?;
     tokio::spawn(note_all(events));
-    chat.attached().await?;
+    let attached = chat.attached().await;
     let state = chat.state();
+    chat.leave_cluster().await;
+    attached?;
     if let Some((file, before)) = before
         && Some(before) != state.account
     {
         let file = file.before_for(before);
         out::note(&format!("the account that was kept here is in {} now", file.path().display()));
     }
-    let object = DoneObject { kind: "login", nick: Some(&state.nick), ..Default::default() };
-    run.out.put(&object, |_| {
-        let called = safe::one_line(&state.nick);
-        format!("you are {called} here: chatty --nick {}", safe::one_line(nick))
-    })?;
-    remember(&run.cluster);
-    chat.leave_cluster().await;
-    Ok(())
+    Ok((state.nick, nick))
 }
 
 /// The account that was kept where the new one will be.
@@ -97,22 +120,35 @@ pub async fn devices(run: &Run, take_back: Option<DeviceId>) -> Result<(), Troub
     if devices.is_empty() {
         out::note("your account has no password yet; `chatty register` gives it one");
     }
-    for device in devices {
-        run.out.put(&object_of(&device), |paint| {
+    let resets = chat.password_resets().await?;
+    let notice = |reset: &PasswordReset| {
+        let (at, maker) = (moment(reset.at_ms), safe::one_line(reset.maker()));
+        format!("\nYour password was reset at {at} with a link from {maker}.")
+    };
+    let notices: String = resets.iter().map(notice).collect();
+    for (nth, device) in devices.iter().enumerate() {
+        let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
+        run.out.put(&object_of(device, &resets), |paint| {
             let name = safe::one_line(&device.name);
             let this = if device.whose == Whose::This { " (this one)" } else { "" };
             let since = paint.quiet(&format!("since {}", moment(device.since_ms)));
-            format!("{} {name}{this} {since}", device.id)
+            format!("{} {name}{this} {since}{below}", device.id)
         })?;
     }
     Ok(())
 }
 
-fn object_of(device: &Device) -> DeviceObject<'_> {
+fn object_of<'a>(device: &'a Device, resets: &'a [PasswordReset]) -> DeviceObject<'a> {
+    let this = device.whose == Whose::This;
+    let object = |reset: &'a PasswordReset| ResetObject {
+        by: reset.by.as_deref(),
+        at: safe::rfc3339(reset.at_ms),
+    };
     DeviceObject {
         id: device.id.to_string(),
         name: &device.name,
         since: safe::rfc3339(device.since_ms),
-        this: device.whose == Whose::This,
+        this,
+        resets: resets.iter().filter(|_| this).map(object).collect(),
     }
 }

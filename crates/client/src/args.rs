@@ -266,11 +266,22 @@ pub enum Command {
         /// The new name, which the web app and invitations show. An empty one removes it.
         name: Option<String>,
     },
-    /// Come in by a link that somebody made with `invite`.
+    /// Open a link: join with an invitation, or set a new password with a reset link.
     Accept {
         /// The link. Better leave it out, and paste it when you are asked: others on this machine can see arguments.
         #[arg(default_value = "-")]
         link: String,
+        #[command(flatten)]
+        from: PasswordFrom,
+    },
+    /// Make a link with which a user sets a new password. For the cluster's owner.
+    ///
+    /// The link works once, for a day, and replaces any earlier one. Using it logs out all the user's devices, and tells
+    /// them who made it.
+    ResetPassword {
+        /// The user's nick.
+        #[arg(value_name = "NICK")]
+        whom: String,
     },
     /// List everybody who has an account. For the cluster's owner.
     People {

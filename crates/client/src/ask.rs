@@ -4,12 +4,19 @@
 use std::time::Duration;
 
 use bytes::{BufMut as _, BytesMut};
+use chatty_core::chat::features::check_name::{CheckName, NAME_IN_USE};
+use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::id::RequestId;
 use chatty_core::session::{Code, Item, Plain, Refused, Request, Status, Verified};
+use chatty_core::types::secret::Secret;
 use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::{Endpoint, FrameReader, FrameWriter, Trust};
+use tokio::task::JoinSet;
 
 use crate::cluster::Cluster;
+
+/// How long a name check waits to connect, and then for its answer. A user who is offline waits this long to start.
+const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
 
 /// What the server at host:port sees.
 ///
@@ -18,7 +25,7 @@ use crate::cluster::Cluster;
 pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<Status, String> {
     let mut whole: Option<Status> = None;
     let request = Request::Status(Plain { request: RequestId(1) });
-    ask(cluster, addr, limit, &request, |item| {
+    ask(cluster, addr, limit, &[request], |item| {
         let Item::Status(mut part) = item else { return None };
         let more = part.more;
         if let Some(before) = whole.take() {
@@ -46,7 +53,7 @@ pub async fn verify(
     mut progress: impl FnMut(u64),
 ) -> Result<Verified, String> {
     let request = Request::Verify(Plain { request: RequestId(1) });
-    ask(cluster, addr, limit, &request, |item| {
+    ask(cluster, addr, limit, &[request], |item| {
         let Item::Verified(verified) = item else { return None };
         if verified.done {
             return Some(verified);
@@ -57,16 +64,39 @@ pub async fn verify(
     .await
 }
 
+/// Whether an account has this name, according to the first server that knows. `false` if none answers in time.
+pub(crate) async fn is_name_taken(cluster: &Cluster, name: &str, link: Option<&Secret>) -> bool {
+    let show = |secret: &Secret| UseInvitation { secret: secret.clone() }.at_the_door(RequestId(1));
+    let check = CheckName { name: name.to_owned() }.before_attach(RequestId(2));
+    let requests: Vec<Request> = link.map(show).into_iter().chain([check]).collect();
+    let mut answers = JoinSet::new();
+    for addr in cluster.servers.iter().map(|server| &server.addr).chain(&cluster.seeds) {
+        let (cluster, addr, requests) = (cluster.clone(), addr.clone(), requests.clone());
+        answers.spawn(async move {
+            let done = |item| matches!(item, Item::Done(_)).then_some(());
+            ask(&cluster, &addr, NAME_CHECK_LIMIT, &requests, done).await
+        });
+    }
+    while let Some(answer) = answers.join_next().await {
+        match answer {
+            Ok(Ok(())) => return false,
+            Ok(Err(reason)) if reason == NAME_IN_USE => return true,
+            _ => {}
+        }
+    }
+    false
+}
+
 async fn ask<T>(
     cluster: &Cluster,
     addr: &str,
     limit: Duration,
-    request: &Request,
+    requests: &[Request],
     take: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
     let endpoint = Endpoint::client().map_err(|error| error.to_string())?;
     let trust = Trust::pinned(cluster.authority).map_err(|error| error.to_string())?;
-    let answer = ask_at(&endpoint, &trust, addr, limit, request, take).await;
+    let answer = ask_at(&endpoint, &trust, addr, limit, requests, take).await;
     endpoint.close("");
     // Whoever does not hear the goodbye finds out by itself.
     let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
@@ -78,20 +108,25 @@ async fn ask_at<T>(
     trust: &Trust,
     addr: &str,
     limit: Duration,
-    request: &Request,
+    requests: &[Request],
     mut take: impl FnMut(Item) -> Option<T>,
 ) -> Result<T, String> {
     let late = |_| format!("no answer in {} s", limit.as_secs_f64());
     let began = tokio::time::Instant::now();
-    let mut body = Vec::new();
-    request.encode_body(&mut body);
-    let put = |to: &mut BytesMut| to.put_slice(&body);
+    let push = |writer: &mut FrameWriter<_>| {
+        requests.iter().try_for_each(|request| {
+            let mut body = Vec::new();
+            request.encode_body(&mut body);
+            let put = |to: &mut BytesMut| to.put_slice(&body);
+            writer.push(request.kind(), put).map_err(|error| error.to_string())
+        })
+    };
     let greet = async {
         let dialled = endpoint.dial_name(addr, trust, limit).await;
         let (_, connection) = dialled.map_err(|error| error.to_string())?;
         let (send, receive) = connection.open_bi().await.map_err(|error| error.to_string())?;
         let mut writer = FrameWriter::new(send);
-        writer.push(request.kind(), put).map_err(|error| error.to_string())?;
+        push(&mut writer)?;
         writer.flush().await.map_err(|error| error.to_string())?;
         // The writer's end would end the session.
         Ok::<_, String>((connection, writer, FrameReader::new(receive)))
@@ -106,7 +141,7 @@ async fn ask_at<T>(
                 let wait = wait_of(&refused).filter(|wait| began.elapsed() + *wait < limit);
                 let Some(wait) = wait else { return Err(refused.reason) };
                 tokio::time::sleep(wait).await;
-                writer.push(request.kind(), put).map_err(|error| error.to_string())?;
+                push(&mut writer)?;
                 let flushed = tokio::time::timeout(limit, writer.flush()).await.map_err(late)?;
                 flushed.map_err(|error| error.to_string())?;
             }

@@ -21,6 +21,7 @@ use std::time::Duration;
 
 use chatty_core::chat::features::Feature;
 use chatty_core::chat::features::login::Login;
+use chatty_core::chat::features::reset::ResetPassword;
 use chatty_core::client::{
     Answer, Ask, DRAFTS_MAX, Failure, Journal, LostWhy, Refusals, Ticket, WINDOW_MAX, Waiting,
 };
@@ -32,6 +33,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Sockets};
+use crate::identity::IdentityFile;
 use crate::view::Event;
 pub use begin::{ConnectError, Options, Start, seed};
 pub(crate) use begin::{Prepared, prepare};
@@ -51,7 +53,9 @@ enum Entry {
     /// With the account that is kept, or as a new guest.
     Kept,
     /// By name and password, whoever was kept before.
-    Login(Login),
+    Login { name: String, password: Secret },
+    /// By setting a new password with a reset link.
+    Reset { secret: Secret, password: Secret },
     /// With the secret of a link, which counts where no other guests are let in.
     Invited(Secret),
 }
@@ -71,6 +75,8 @@ pub struct Chat {
     patience: Duration,
     left: Arc<Vec<Left>>,
     keeps: bool,
+    /// The file in which the account is stored.
+    identity: Option<IdentityFile>,
 }
 
 /// A message that an earlier process left in the outbox. It is sent again, and events about it have this ticket.
@@ -187,7 +193,7 @@ impl Chat {
         entry: Entry,
     ) -> Result<(Self, Events), ConnectError> {
         let Prepared { trust, account, mut config, outbox } = prepare(cluster, &options).await?;
-        if matches!(entry, Entry::Login(_)) {
+        if matches!(entry, Entry::Login { .. } | Entry::Reset { .. }) {
             // The account that was kept here before is not used, whatever becomes of the password.
             (config.token, config.nick) = (Vec::new(), None);
         }
@@ -195,16 +201,26 @@ impl Chat {
         let drafts = config.journal.as_ref().map(drafts).unwrap_or_default();
         let keeps = outbox.is_some();
         let mut driver = Driver::new(Sockets::Own, trust, config, seed()?)
-            .with_listeners(account.listeners_path());
+            .with_listeners(account.listeners_path())
+            .with_identity(account.file());
         if reader == Reader::Program {
             driver = driver.unattended();
         }
         if let Some(outbox) = outbox {
             driver = driver.keeping(outbox);
         }
+        let identity = account.file();
+        let device = || accounts::device_name(identity.as_ref());
         match entry {
             Entry::Kept => {}
-            Entry::Login(login) => driver.log_in(login).map_err(ConnectError::Refused)?,
+            Entry::Login { name, password } => {
+                let login = Login { name, password, device: device() };
+                driver.log_in(login).map_err(ConnectError::Refused)?;
+            }
+            Entry::Reset { secret, password } => {
+                let reset = ResetPassword { secret, password, device: device() };
+                driver.reset_password(&reset).map_err(ConnectError::Refused)?;
+            }
             Entry::Invited(secret) => driver = driver.invited(secret),
         }
         let (calls, called) = mpsc::channel(64);
@@ -220,8 +236,18 @@ impl Chat {
         let patience = options.patience;
         let left = Arc::new(left);
         let state = watched;
-        let chat =
-            Self { calls, tickets, window, state, refusals, removals, patience, left, keeps };
+        let chat = Self {
+            calls,
+            tickets,
+            window,
+            state,
+            refusals,
+            removals,
+            patience,
+            left,
+            keeps,
+            identity,
+        };
         Ok((chat, Events(told)))
     }
 

@@ -11,6 +11,7 @@ mod keeper;
 mod link;
 mod listeners;
 mod machine;
+mod renewal;
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -21,6 +22,7 @@ use std::time::{Duration, Instant};
 
 use bytes::BufMut as _;
 use chatty_core::chat::features::login::Login;
+use chatty_core::chat::features::reset::ResetPassword;
 use chatty_core::chat::features::{Feature, Tell};
 use chatty_core::client::{Client, Command, Config, Conn, Failure, Input, Output, Ticket};
 use chatty_core::session::{Fact, Item, Request};
@@ -30,6 +32,7 @@ use chatty_core::wire::{DecodeError, Wire as _};
 use chatty_net::frame::FrameError;
 use chatty_net::{Endpoint, RawFrame, Trust};
 
+use crate::identity::IdentityFile;
 use crate::outbox::OutboxFile;
 use back::Back;
 use dial::{HEAD_START, HEAD_START_OVER_TCP, NoLink, Whom};
@@ -38,6 +41,7 @@ use keeper::Keeper;
 use link::{Link, Tcp, Way};
 use listeners::Listeners;
 pub use machine::{Machine, Step};
+use renewal::Renewal;
 
 /// Items taken from one read before the deadlines are looked at again.
 const ITEMS_AT_ONCE: usize = 256;
@@ -74,6 +78,7 @@ pub struct Driver<M = Client> {
     listeners: Listeners,
     scratch: Vec<u8>,
     keeper: Option<Keeper>,
+    renewal: Option<Renewal>,
     /// Facts for a program that takes them with an answer.
     told: VecDeque<Fact>,
 }
@@ -152,6 +157,11 @@ impl Driver {
     pub fn log_in(&mut self, login: Login) -> Result<(), Failure> {
         self.machine.log_in(self.now(), login)
     }
+
+    /// See [`Client::reset_password`].
+    pub(crate) fn reset_password(&mut self, reset: &ResetPassword) -> Result<(), Failure> {
+        self.machine.reset_password(self.now(), reset)
+    }
 }
 
 impl<M: Machine> Driver<M> {
@@ -171,6 +181,7 @@ impl<M: Machine> Driver<M> {
             listeners: Listeners::default(),
             scratch: Vec::new(),
             keeper: None,
+            renewal: None,
             told: VecDeque::new(),
         }
     }
@@ -186,6 +197,12 @@ impl<M: Machine> Driver<M> {
     #[must_use]
     pub fn with_listeners(self, file: Option<PathBuf>) -> Self {
         Self { listeners: file.map(Listeners::kept_in).unwrap_or_default(), ..self }
+    }
+
+    /// If the token is rejected, continues with a newer one that another process has saved in this file.
+    #[must_use]
+    pub(crate) fn with_identity(self, file: Option<IdentityFile>) -> Self {
+        Self { renewal: file.map(Renewal::new), ..self }
     }
 
     /// Goes to the servers by that door alone, whatever the sockets are.
@@ -216,6 +233,15 @@ impl<M: Machine> Driver<M> {
         loop {
             if let Some(told) = self.next_ready() {
                 return told;
+            }
+            if let Some(renewal) = &mut self.renewal
+                && let Some((conn, items)) = renewal.resolve().await
+            {
+                let now = self.now();
+                items
+                    .into_iter()
+                    .for_each(|item| self.machine.handle(now, Input::Item(conn, item)));
+                continue;
             }
             let happened = self.wait().await;
             // Before these nobody looked whether a frame has come: the next turn judges silence.
@@ -312,6 +338,9 @@ impl<M: Machine> Driver<M> {
 
     fn push(&mut self, conn: Conn, request: &Request) {
         let Some(link) = self.link.as_mut().filter(|link| link.conn == conn) else { return };
+        if let (Some(renewal), Request::Attach(attach)) = (&mut self.renewal, request) {
+            renewal.note_token(&attach.token);
+        }
         self.scratch.clear();
         request.encode_body(&mut self.scratch);
         let scratch = &self.scratch;
@@ -462,6 +491,7 @@ impl<M: Machine> Driver<M> {
                 Ok(item) if self.listeners.hear(&item) => {
                     self.machine.handle(now, Input::Heard(conn));
                 }
+                Ok(item) if self.renewal.as_mut().is_some_and(|it| it.holds(conn, &item)) => return,
                 Ok(item) => self.machine.handle(now, Input::Item(conn, item)),
                 // Of a newer version: a sign of life all the same.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use chatty_core::id::AccountId;
+use chatty_core::token::Token;
 use chatty_core::types::hex;
 use serde::{Deserialize, Serialize};
 
@@ -259,6 +260,19 @@ impl IdentityFile {
         }
     }
 
+    /// A short random tag that tells this installation from others with the same hostname. It is made on first use and
+    /// stored beside the account. Returns `None` if it cannot be stored.
+    pub(crate) fn device_tag(&self) -> Option<String> {
+        let file = self.0.with_extension("device");
+        let stored = std::fs::read_to_string(&file).ok();
+        if let Some(tag) = stored.filter(|tag| tag.len() == 6 && hex::decode(tag).is_some()) {
+            return Some(tag);
+        }
+        let [a, b, c, ..] = crate::chat::seed().ok()?.to_be_bytes();
+        let tag = hex::encode(&[a, b, c]);
+        own_files::write(&file, tag.as_bytes()).ok().map(|()| tag)
+    }
+
     /// Whether somebody keeps the account still: it may have been deleted meanwhile.
     pub fn exists(&self) -> bool {
         self.0.exists()
@@ -268,6 +282,12 @@ impl IdentityFile {
     pub(crate) fn keeps_another(&self, account: AccountId) -> bool {
         self.load().is_ok_and(|kept| kept.is_some_and(|kept| kept.account != account))
     }
+}
+
+/// Whether the token `newer` is for the same account as `older`, from a later login or password.
+pub(crate) fn supersedes(newer: &[u8], older: &[u8]) -> bool {
+    let tokens = Token::unverified(newer).zip(Token::unverified(older));
+    tokens.is_some_and(|(newer, older)| newer.supersedes(&older))
 }
 
 /// The file of a nick in that folder. Nicks that differ in the case of letters are one nick and

@@ -5,6 +5,7 @@ use std::io::{self, BufRead, IsTerminal as _, Read as _};
 
 use chatty_client::cluster::unbroken;
 use chatty_client::{Cluster, safe};
+use chatty_core::chat::features::reset::{ResetTarget, split_link};
 use chatty_core::types::link::{Purpose, parts};
 use chatty_core::types::secret::Secret;
 
@@ -28,11 +29,16 @@ const PASTED_BYTES_MAX: u64 = 32 * 1024;
 pub fn given(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     let (typed, wanted) = match &args.command {
         Some(Command::Own { link }) => (link, Purpose::Own),
-        Some(Command::Accept { link }) => (link, Purpose::Join),
+        Some(Command::Accept { link, .. }) => (link, Purpose::Join),
         _ => return Ok(None),
     };
     let link = if typed == "-" { pasted()? } else { unbroken(typed) };
-    let (place, secret) = match parts(&link) {
+    // A reset link is opened by the same command as an invitation.
+    let reset = split_link(&link).map(|(place, secret)| (place, Purpose::Join, secret));
+    if let Some((.., secret)) = &reset {
+        crate::reset::target(secret)?;
+    }
+    let (place, secret) = match reset.or_else(|| parts(&link)) {
         Some((place, purpose, secret)) if purpose == wanted => (place, secret),
         Some((_, Purpose::Own, _)) => {
             let why = "this link makes an owner of the cluster; open it with `chatty own`";
@@ -101,7 +107,8 @@ fn is_whole(text: &str) -> bool {
         secret.bytes().is_some_and(|bytes| bytes.len() >= wanted)
     };
     let is_begun = text.is_empty() || text.contains("://");
-    !is_begun || parts(text).is_some_and(is_whole)
+    let is_reset = split_link(text).is_some_and(|(_, secret)| ResetTarget::of(&secret).is_some());
+    !is_begun || is_reset || parts(text).is_some_and(is_whole)
 }
 
 /// Has `chatty` alone talk there from now on, and says so, or how to talk there if it talks somewhere else.
@@ -125,6 +132,9 @@ pub async fn own(run: &Run, secret: Secret) -> Result<(), Trouble> {
         let nick = safe::one_line(&nick);
         format!("{nick} owns this cluster; `chatty invite` makes links for others")
     })?;
+    if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
+        out::note("Your account exists only on this computer. Set a password: chatty register");
+    }
     remember(&run.cluster);
     Ok(())
 }

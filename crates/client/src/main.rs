@@ -10,12 +10,14 @@ mod lines;
 mod link;
 mod moderation;
 mod names;
+mod newcomer;
 mod objects;
 mod out;
 mod owner;
 mod password;
 mod patience;
 mod pins;
+mod reset;
 mod send;
 mod status;
 mod tail;
@@ -93,6 +95,16 @@ async fn run(args: Args) -> Result<(), Trouble> {
         None => (args.cluster()?, Secret::default()),
     };
     let run = Run::new(args, cluster);
+    match &run.args.command {
+        Some(Command::Accept { from, .. }) if reset::target(&secret).is_ok() => {
+            return reset::accept(&run, secret, from.file()).await;
+        }
+        Some(Command::Accept { .. } | Command::Own { .. }) if has_person() => {
+            newcomer::offer_login(&run, Some(&secret)).await?;
+        }
+        None if has_person() => newcomer::offer_login(&run, None).await?,
+        _ => {}
+    }
     carry_out(&run, secret).await?;
     run.end().await;
     Ok(())
@@ -162,6 +174,7 @@ async fn carry_out(run: &Run, secret: Secret) -> Result<(), Trouble> {
         Some(Command::Suspend { whom, reason, days, end: false }) => {
             owner::suspend(run, whom, *days, reason.as_deref()).await
         }
+        Some(Command::ResetPassword { whom }) => reset::make_link(run, whom).await,
         Some(Command::Free { whom }) => owner::free(run, whom).await,
         Some(Command::Appoint { first, whom, office }) => {
             owner::appoint(run, first, whom.as_deref(), *office).await

@@ -1,5 +1,6 @@
 //! Texts of other people on a terminal: nothing in them may steer it.
 
+use chatty_core::types::calendar::civil;
 use chatty_core::types::visible::changes_neighbours;
 
 /// Characters that change how the ones around them are read or shown.
@@ -71,22 +72,6 @@ pub fn rfc3339(unix_ms: u64) -> String {
 const fn clock(unix_ms: u64) -> (u64, u64, u64) {
     let seconds = unix_ms / 1000 % 86_400;
     (seconds / 3600, seconds / 60 % 60, seconds % 60)
-}
-
-/// A day since 1970-01-01 as a date (Howard Hinnant, "chrono-compatible low-level date
-/// algorithms", `civil_from_days`).
-const fn civil(days: u64) -> (u64, u64, u64) {
-    let z = days + 719_468;
-    let era = z / 146_097;
-    let day_of_era = z % 146_097;
-    let year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let mp = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * mp + 2) / 5 + 1;
-    let month = if mp < 10 { mp + 3 } else { mp - 9 };
-    let year = year_of_era + era * 400 + if month <= 2 { 1 } else { 0 };
-    (year, month, day)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use chatty_core::time::Time;
 use chatty_view::{Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view};
 
 use crate::chat::account::Account;
+use crate::chat::accounts::device_name;
 use crate::chat::{ConnectError, Options, Prepared, prepare, seed};
 use crate::cluster::Cluster;
 use crate::driver::{Driver, Machine, Sockets, Step};
@@ -128,13 +129,14 @@ impl ViewSession {
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
         let landing = LANDING.to_owned();
         let view = View::new(view::Config { client: config, seed: seed()?, landing, kept });
-        let mut view = view.on_device(crate::chat::accounts::this_device());
+        let mut view = view.on_device(device_name(account.file().as_ref()));
         let has_outbox = outbox.is_some();
         if !has_outbox {
             view.answer(NO_OUTBOX.to_owned());
         }
-        let mut driver =
-            Driver::of(view, Sockets::Own, trust).with_listeners(account.listeners_path());
+        let mut driver = Driver::of(view, Sockets::Own, trust)
+            .with_listeners(account.listeners_path())
+            .with_identity(account.file());
         if let Some(outbox) = outbox {
             driver = driver.with_outbox(outbox);
         }

@@ -122,6 +122,10 @@ mod chosen {
         DeviceStays = "device-stays",
         /// A lost device gets in again once somebody logs in under its name where it is not known to be lost.
         TakenBackForNow = "taken-back-for-now",
+        /// A password reset link works again after it was used.
+        ResetLinkReused = "reset-link-reused",
+        /// A server accepts a password reset link without hearing from a majority.
+        ResetWithoutQuorum = "reset-without-quorum",
         /// A view finds its own lines by what they say.
         OwnByText = "own-by-text",
         /// A text that is half typed follows its person to the next conversation.

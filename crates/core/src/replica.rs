@@ -14,6 +14,8 @@ use std::sync::Arc;
 use crate::chat::Chat;
 use crate::chat::features::SINCE;
 use crate::chat::features::invite::LinkPreview;
+use crate::chat::features::reset::ResetLink;
+use crate::chat::sessions::reset::operator_link;
 use crate::config::Config;
 use crate::io::{Input, Output, Peer, Severity};
 use crate::node::Node;
@@ -313,6 +315,15 @@ impl Replica {
     /// What the holder of a link is shown before using it.
     pub fn preview_link(&self, now: Now, secret: &Secret) -> LinkPreview {
         LinkPreview::of(&self.chat, &self.node.config, self.node.clock.told_ms(now), secret)
+    }
+
+    /// Makes a password reset link on behalf of this server's operator.
+    ///
+    /// # Errors
+    /// There is no such account, it is suspended, or this server cannot write now.
+    pub fn reset_link(&mut self, now: Now, nick: &str) -> Result<ResetLink, String> {
+        self.node.tick(now);
+        operator_link(&mut self.chat, &mut self.node, now, nick).map_err(|(_, reason)| reason)
     }
 
     /// Panics if a rule is broken; the simulator calls it after every step.

@@ -67,6 +67,9 @@ const ASKED: Numbers = &[
     ("invite::RevokeInvitations", 31),
     ("chat_name::SetChatName", 32),
     ("chat_name::GetChatInfo", 33),
+    ("reset::MakeResetLink", 40),
+    ("reset::ResetPassword", 41),
+    ("check_name::CheckName", 42),
 ];
 
 /// What is told.
@@ -85,6 +88,8 @@ const TOLD: Numbers = &[
     ("over_tcp::OverTcp", 12),
     ("chat_name::ChatInfo", 13),
     ("invite::InvitationList", 14),
+    ("reset::ResetLink", 20),
+    ("reset::PasswordResets", 21),
     ("removed::Removed", 27),
 ];
 
@@ -106,6 +111,9 @@ const KEPT: Numbers = &[
     ("REVOKED", 15),
     ("REVOKED_BEFORE", 16),
     ("CHAT_NAME", 17),
+    ("RESET_LINK", 20),
+    ("RESET_CLAIM", 21),
+    ("RESET_RECORD", 22),
 ];
 
 /// What stands under `ROOM` of these. Servers in use would not obey another one, and nothing would keep them out: what

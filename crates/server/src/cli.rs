@@ -172,6 +172,19 @@ enum Command {
         #[arg(long, conflicts_with = "dir")]
         config: Option<PathBuf>,
     },
+    /// Print a link with which a user sets a new password, such as an owner who forgot theirs.
+    ///
+    /// It works once, for a day. A server has to run on this machine.
+    ResetPassword {
+        /// The user's nick.
+        nick: String,
+        /// The cluster's folder [default: as for `up`].
+        #[arg(long)]
+        dir: Option<PathBuf>,
+        /// The configuration file of a running server, if the cluster's folder is on another machine.
+        #[arg(long, conflicts_with = "dir")]
+        config: Option<PathBuf>,
+    },
     /// Print the cluster's URL, by which clients on other machines find it.
     Url {
         /// The cluster's folder.
@@ -240,6 +253,9 @@ pub fn main() -> ExitCode {
         Command::Run { config } => run(&config),
         Command::Live { config } => live(&config),
         Command::Owner { dir, config } => owner(dir.as_deref(), config),
+        Command::ResetPassword { nick, dir, config } => {
+            reset_password(&nick, dir.as_deref(), config)
+        }
         Command::Url { dir } => url(&dir),
         Command::Up { dir, servers, port, names } if names.is_empty() => {
             up::up(dir.as_deref(), servers, port).map_err(Into::into)
@@ -315,8 +331,24 @@ fn live(config: &Path) -> Done {
     Ok(say(control::live_link(&config::load(config)?)?)?)
 }
 
-/// Asks the server of that configuration for a link, or any of the cluster that runs here.
 fn owner(dir: Option<&Path>, config: Option<PathBuf>) -> Done {
+    say(ask_any(dir, config, |config| control::owner_link(config, |line| tell(line)))?)?;
+    tell("It is good once, and for a day: type `chatty own`, and paste it.");
+    Ok(())
+}
+
+fn reset_password(nick: &str, dir: Option<&Path>, config: Option<PathBuf>) -> Done {
+    say(ask_any(dir, config, |config| control::reset_link(config, nick))?)?;
+    tell("It works once, for a day: open it in a browser, or run `chatty accept` and paste it.");
+    Ok(())
+}
+
+/// Asks the server of that configuration, or else any server of the cluster that runs on this machine.
+fn ask_any(
+    dir: Option<&Path>,
+    config: Option<PathBuf>,
+    ask: impl Fn(&config::Config) -> Result<String, AskError>,
+) -> Result<String, Box<dyn std::error::Error>> {
     let configs: Vec<PathBuf> = match config {
         Some(config) => vec![config],
         None => {
@@ -335,12 +367,8 @@ fn owner(dir: Option<&Path>, config: Option<PathBuf>) -> Done {
                 continue;
             }
         };
-        match control::owner_link(&config, |line| tell(line)) {
-            Ok(link) => {
-                say(link)?;
-                tell("It is good once, and for a day: type `chatty own`, and paste it.");
-                return Ok(());
-            }
+        match ask(&config) {
+            Ok(answer) => return Ok(answer),
             Err(error @ AskError::NotRunning { .. }) => why = error.to_string(),
             Err(error) => return Err(error.into()),
         }

@@ -10,6 +10,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use chatty_core::chat::features::invite::LinkPreview;
+use chatty_core::chat::features::reset::ResetLink;
 use chatty_core::id::{LinkId, ServerId, SessionId};
 use chatty_core::io::{Came, Input, Peer};
 use chatty_core::replica::Drain;
@@ -84,6 +85,8 @@ pub(crate) enum Ask {
     Owner(oneshot::Sender<Option<String>>),
     /// The address that links for browsers use.
     WebAddress(oneshot::Sender<Option<String>>),
+    /// Make a password reset link for the account of this name.
+    ResetLink(String, oneshot::Sender<Result<ResetLink, String>>),
     /// The state of the link with this secret.
     PreviewLink(Secret, oneshot::Sender<LinkPreview>),
 }

@@ -13,6 +13,7 @@ use argon2::password_hash::phc::PasswordHash;
 use argon2::{Algorithm, Argon2, Params, PasswordHasher as _, PasswordVerifier as _, Version};
 use chatty_core::id::ReadToken;
 use chatty_core::io::{Input, PasswordDone, PasswordWork};
+use chatty_core::types::password::spellings;
 use chatty_core::types::secret::Secret;
 
 use crate::inbox::{Doors, Event};
@@ -83,7 +84,8 @@ fn look_at(work: &PasswordWork) -> Result<PasswordDone, String> {
         PasswordWork::Hash(new) => Ok(PasswordDone::Hashed(hash(new)?)),
         // A name without a password. The time this takes must not show that.
         PasswordWork::Check { given, hashes } if hashes.is_empty() => {
-            hash(given).map(|_| PasswordDone::Wrong)
+            spellings(given).iter().try_for_each(|spelling| hash(spelling).map(drop))?;
+            Ok(PasswordDone::Wrong)
         }
         PasswordWork::Check { given, hashes } => {
             for (place, kept) in hashes.iter().enumerate() {
@@ -111,11 +113,14 @@ fn hash(password: &Secret) -> Result<String, String> {
 
 /// Whether a password is that of a hash.
 fn is(password: &Secret, hash: &str) -> Result<bool, String> {
-    match Argon2::default().verify_password(password.reveal().as_bytes(), hash) {
-        Ok(()) => Ok(true),
-        Err(Error::PasswordInvalid) => Ok(false),
-        Err(why) => Err(why.to_string()),
+    for spelling in spellings(password) {
+        match Argon2::default().verify_password(spelling.reveal().as_bytes(), hash) {
+            Ok(()) => return Ok(true),
+            Err(Error::PasswordInvalid) => {}
+            Err(why) => return Err(why.to_string()),
+        }
     }
+    Ok(false)
 }
 
 #[cfg(test)]
@@ -150,6 +155,21 @@ mod tests {
         let (given, new) = (secret("wrong horse"), secret("battery staple"));
         passwords.look_at(ReadToken(3), PasswordWork::Change { given, hash, new });
         assert_eq!(done(&mut inbox).await, (3, PasswordDone::Wrong));
+    }
+
+    #[test]
+    fn a_hash_from_before_normalisation_still_accepts_its_password() {
+        let (composed, decomposed) = ("caf\u{e9} horse", "cafe\u{301} horse");
+        let no_break = "cafe\u{a0}horse";
+        for (hashed, typed, is_accepted) in [
+            (composed, decomposed, true),
+            (decomposed, composed, true),
+            (no_break, no_break, true),
+            (composed, "cafe horse", false),
+        ] {
+            let hash = hash(&Secret::new(hashed)).unwrap();
+            assert_eq!(is(&Secret::new(typed), &hash), Ok(is_accepted), "{hashed:?}, {typed:?}");
+        }
     }
 
     #[test]

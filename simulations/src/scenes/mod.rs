@@ -10,6 +10,7 @@ mod doors;
 mod invitations;
 mod names;
 mod privacy;
+mod reset;
 mod rooms;
 mod stage;
 mod visitors;
@@ -134,6 +135,8 @@ scenes! {
     EndedLink = "ended-link": invitations::an_ended_link_stays_ended,
     /// All of a user's invitations are revoked at a server that has not received one of them.
     RevokedUnseen = "revoked-unseen": invitations::revoking_all_covers_unseen_links,
+    /// A password reset link is used on both sides of a partition.
+    ResetAcrossCut = "reset-across-cut": reset::a_link_is_used_on_both_sides,
 }
 
 /// Something that is played in a world.

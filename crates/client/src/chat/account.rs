@@ -9,7 +9,8 @@ use chatty_core::session::check_nick;
 
 use super::{ConnectError, Options};
 use crate::cluster::Cluster;
-use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Minting, nick_in};
+use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Minting};
+use crate::identity::{nick_in, supersedes};
 use crate::outbox::Owner;
 
 /// How often a newer token is kept.
@@ -108,6 +109,11 @@ impl Account {
         self.file.as_ref().map(|file| file.path().with_extension("tcp"))
     }
 
+    /// The file in which the account is stored.
+    pub(crate) fn file(&self) -> Option<IdentityFile> {
+        self.file.clone()
+    }
+
     /// Keeps the newest token. If another account was kept here before somebody logged in, returns the file to which
     /// that one was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
@@ -123,6 +129,13 @@ impl Account {
             return Ok(None);
         }
         if self.id == Some(account) && file.keeps_another(account) {
+            return Ok(None);
+        }
+        // Another process changed the password or logged in again, so this session's token is about to be rejected.
+        if file.load().ok().flatten().is_some_and(|kept| {
+            let stored = kept.token();
+            stored != self.token && supersedes(&stored, token) && !supersedes(token, &self.token)
+        }) {
             return Ok(None);
         }
         let mut aside = None;

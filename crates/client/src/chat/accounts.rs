@@ -1,24 +1,52 @@
 //! Accounts with a password: a name that stays, logging in with it, and the devices on which one has logged in.
 
 use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
-use chatty_core::chat::features::login::Login;
 use chatty_core::chat::features::password::ChangePassword;
 use chatty_core::chat::features::register::Register;
+use chatty_core::chat::features::reset::{MakeResetLink, PasswordResets};
 use chatty_core::client::Failure;
 use chatty_core::id::DeviceId;
 
 pub use chatty_core::chat::features::devices::{Device, Whose};
+pub use chatty_core::chat::features::reset::{PasswordReset, ResetLink};
 pub use chatty_core::types::secret::Secret;
 
 use super::task::Call;
 use super::{Chat, ConnectError, Entry, Events, Options, Reader, confused};
 use crate::cluster::Cluster;
+use crate::identity::{IdentityAt, IdentityFile, nick_in};
 
 /// What this computer is called, for the list of devices.
 pub fn this_device() -> String {
     let name = nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok());
     let name = name.filter(|name| !name.is_empty() && !name.contains(char::is_control));
     name.unwrap_or_else(|| "a computer".to_owned())
+}
+
+/// The name of this device for the account stored in `file`. Servers tell devices apart by name, and many computers
+/// share a hostname, so a tag is added. Device lists show it only where it is needed.
+pub(crate) fn device_name(file: Option<&IdentityFile>) -> String {
+    match file.and_then(IdentityFile::device_tag) {
+        Some(tag) => format!("{} ({tag})", this_device()),
+        None => this_device(),
+    }
+}
+
+/// Returns the name under which these options would make a new account, if another account already has it. Returns
+/// `None` if an account is stored here, or if no server answers promptly. `link` is the secret of an invitation, which
+/// servers that admit no guests require.
+pub async fn taken_name(
+    cluster: &Cluster,
+    options: &Options,
+    link: Option<&Secret>,
+) -> Option<String> {
+    let name = options.nick.clone().unwrap_or_else(|| nick_in(cluster));
+    let is_stored = match &options.identity {
+        IdentityAt::StateFolder => IdentityFile::of(cluster, &name).ok()?.exists(),
+        IdentityAt::File(file) => file.exists(),
+        IdentityAt::Nowhere => false,
+    };
+    (!is_stored && crate::ask::is_name_taken(cluster, &name, link).await).then_some(name)
 }
 
 impl Chat {
@@ -34,22 +62,55 @@ impl Chat {
         name: &str,
         password: Secret,
     ) -> Result<(Self, Events), ConnectError> {
-        let login = Login { name: name.to_owned(), password, device: this_device() };
-        Self::begin(cluster, options, Reader::Person, Entry::Login(login)).await
+        let login = Entry::Login { name: name.to_owned(), password };
+        Self::begin(cluster, options, Reader::Person, login).await
+    }
+
+    /// Sets a new password with the secret of a reset link, which logs out all other devices. Then continues like
+    /// [`Self::log_in`].
+    ///
+    /// # Errors
+    /// As [`Self::start`]. A link that has ended is reported by [`Self::attached`].
+    pub async fn reset_password(
+        cluster: &Cluster,
+        options: Options,
+        secret: Secret,
+        password: Secret,
+    ) -> Result<(Self, Events), ConnectError> {
+        Self::begin(cluster, options, Reader::Person, Entry::Reset { secret, password }).await
+    }
+
+    /// Makes a link with which a user sets a new password. It works once, for a day. Only the owner may.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn reset_link(&self, nick: &str) -> Result<ResetLink, Failure> {
+        let account = self.account_of(nick).await?;
+        let told = self.ask_told(MakeResetLink { account }).await?;
+        told.into_iter().next_back().ok_or_else(confused)
+    }
+
+    /// The latest resets of this account's password, newest first.
+    ///
+    /// # Errors
+    /// See [`Failure`].
+    pub async fn password_resets(&self) -> Result<Vec<PasswordReset>, Failure> {
+        let told: Vec<PasswordResets> = self.ask_told(Devices {}).await?;
+        Ok(told.into_iter().next_back().map(|told| told.resets).unwrap_or_default())
     }
 
     /// Keeps the account under a name and a password. If it has registered already, this gives it another name, and
-    /// needs its present password. Other sessions of the account end.
+    /// needs its present password. Sessions of the account end, except those that share its file.
     ///
     /// # Errors
     /// See [`Failure`].
     pub async fn register(&self, name: &str, password: Secret) -> Result<(), Failure> {
-        let name = name.to_owned();
-        self.ask_feature(Register { name, password, device: this_device() }).await?;
+        let (name, device) = (name.to_owned(), device_name(self.identity.as_ref()));
+        self.ask_feature(Register { name, password, device }).await?;
         self.renewed().await
     }
 
-    /// Sets another password. Other sessions of the account end.
+    /// Sets another password. Sessions of the account end, except those that share its file.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -146,7 +146,7 @@ impl Chat {
     }
 
     /// Who goes by a name, also by one with a mark that tells him from somebody else.
-    async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
+    pub(super) async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
         match self.ask(Ask::Who { room: format!("@{nick}") }).await? {
             Answer::Who(who) => who.people.first().map(|who| who.account).ok_or_else(confused),
             _ => Err(confused()),

@@ -61,12 +61,15 @@ impl Client {
             let request = self.request_id();
             self.send(conn, Request::Unattended(Plain { request }));
         }
-        if self.say_login(now, conn) {
+        if self.say_login(conn) {
             return;
         }
         if let Some(secret) = self.invitation.clone().filter(|_| self.token.is_empty()) {
             let shown = UseInvitation { secret }.at_the_door(self.request_id());
             self.send(conn, shown);
+        }
+        if self.send_name_check(conn) {
+            return;
         }
         let attach = self.attach();
         self.send(conn, Request::Attach(attach));

@@ -1,4 +1,4 @@
-//! Logging in by name and password, before the attach.
+//! What comes before the attach: logging in by name and password or by a reset link, and checking a new name.
 //!
 //! The password is kept until a server has given a token for it or has refused it, and no longer. A client that was
 //! somebody before goes on as he was if it is refused.
@@ -8,9 +8,11 @@ use super::journal::Journal;
 use super::reread::Rereads;
 use super::rooms::Rooms;
 use super::{Client, Phase};
+use crate::chat::features::check_name::CheckName;
 use crate::chat::features::login::{LoggedIn, Login};
-use crate::chat::features::{Feature as _, Tell as _};
-use crate::types::id::AccountId;
+use crate::chat::features::reset::ResetPassword;
+use crate::chat::features::{Feature, Tell as _};
+use crate::types::id::{AccountId, RequestId};
 use crate::types::time::Time;
 use crate::types::vector::Vector;
 use crate::wire::session::{Asked, Code, FEATURES_SINCE, Fact, Refused, Request};
@@ -23,6 +25,34 @@ impl Client {
     /// # Errors
     /// Something that was said is not safe yet and would be said by the wrong account, or the server is too old.
     pub fn log_in(&mut self, now: Time, login: Login) -> Result<(), Failure> {
+        self.authenticate(now, &login)
+    }
+
+    /// Sets a new password with a reset link, and logs in to that account. Otherwise like [`Self::log_in`].
+    ///
+    /// # Errors
+    /// As [`Self::log_in`].
+    pub fn reset_password(&mut self, now: Time, reset: &ResetPassword) -> Result<(), Failure> {
+        self.authenticate(now, reset)
+    }
+
+    /// Makes no account if the configured name is taken, instead of accepting it with a suffix. The client then ends
+    /// with [`NAME_IN_USE`](crate::chat::features::check_name::NAME_IN_USE).
+    #[must_use]
+    pub fn checking_name(mut self) -> Self {
+        self.checks_name = self.token.is_empty() && self.nick.is_some();
+        self
+    }
+
+    /// Sends the name check if one is due, and returns whether it did.
+    pub(super) fn send_name_check(&mut self, conn: Conn) -> bool {
+        let Some(name) = self.nick.clone().filter(|_| self.checks_name) else { return false };
+        let request = CheckName { name }.before_attach(self.request_id());
+        self.send(conn, request);
+        true
+    }
+
+    fn authenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
         let refused = |code, why: &str| Err(Failure::Refused(code, why.into()));
         if self.outbox.len() > 0 && !self.waits_for_login() {
             return refused(Code::Busy, "your last message is not safe yet; try again in a moment");
@@ -39,7 +69,10 @@ impl Client {
             Phase::Dialing { conn, .. } | Phase::Attaching { conn, .. } => Some(*conn),
             Phase::Resting => None,
         };
-        self.login = Some(login);
+        // The id stays the same at each server, so that a reset is recognised when it is retried.
+        let (mid, what) = (self.new_mid(now), crate::types::written(feature));
+        self.login = Some(Asked { request: RequestId(0), mid, number: F::NUMBER, what });
+        self.checks_name = false;
         if let Some(conn) = conn {
             self.outputs.push_back(Output::Hangup(conn));
             self.asks.lost();
@@ -58,11 +91,10 @@ impl Client {
     }
 
     /// Says name and password, if there are any to say; tells whether.
-    pub(super) fn say_login(&mut self, now: Time, conn: Conn) -> bool {
-        let Some(login) = &self.login else { return false };
-        let what = crate::types::written(login);
-        let (request, mid) = (self.request_id(), self.new_mid(now));
-        self.send(conn, Request::Feature(Asked { request, mid, number: Login::NUMBER, what }));
+    pub(super) fn say_login(&mut self, conn: Conn) -> bool {
+        let Some(login) = self.login.clone() else { return false };
+        let request = self.request_id();
+        self.send(conn, Request::Feature(Asked { request, ..login }));
         true
     }
 
@@ -114,7 +146,7 @@ impl Client {
     }
 
     /// Attaches over a connection on which something was said before.
-    fn attach_now(&mut self, now: Time, conn: Conn) {
+    pub(super) fn attach_now(&mut self, now: Time, conn: Conn) {
         let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
         *until = now + self.dialer.patience(addr);
         let attach = self.attach();

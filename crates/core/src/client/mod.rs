@@ -34,14 +34,13 @@ mod unanswered;
 
 use std::collections::VecDeque;
 
-use crate::chat::features::login::Login;
 use crate::chat::features::refused::RefusedFor;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId, Slot};
 use crate::types::rng::Rng;
 use crate::types::secret::Secret;
 use crate::types::time::{Key, Time};
 use crate::types::vector::Vector;
-use crate::wire::session::{Item, Request, ServerAddr};
+use crate::wire::session::{Asked, Code, Item, Request, ServerAddr};
 
 pub use ask::{Answer, Ask};
 pub use config::{Config, Roam, Timing};
@@ -91,8 +90,10 @@ pub struct Client {
     dialer: Dialer,
     account: Option<AccountId>,
     token: Vec<u8>,
-    /// What to log in with before the next attach.
-    login: Option<Login>,
+    /// The login or password reset to send before the next attach.
+    login: Option<Asked>,
+    /// Whether to ask if the name is free before making an account.
+    checks_name: bool,
     nick: Option<String>,
     /// The newest change of that name seen.
     named_at: Option<Key>,
@@ -142,6 +143,7 @@ impl Client {
             account: None,
             token: config.token.clone(),
             login: None,
+            checks_name: false,
             nick: config.nick.clone(),
             named_at: None,
             called: String::new(),
@@ -425,7 +427,19 @@ impl Client {
                     Item::Refused(refused) if self.login.is_some() => {
                         self.on_login_refused(now, conn, refused);
                     }
+                    // This server predates the name check.
+                    Item::Refused(refused)
+                        if self.checks_name && refused.code == Code::Protocol =>
+                    {
+                        self.checks_name = false;
+                        self.fail_over(now, LostWhy::Leaving);
+                    }
                     Item::Refused(refused) => self.on_attach_refused(now, refused),
+                    Item::Done(_) if self.checks_name => {
+                        self.checks_name = false;
+                        self.attach_now(now, conn);
+                    }
+                    Item::Token(token) => self.token = token.token,
                     Item::Fact(fact) => self.on_fact_before(now, conn, &fact),
                     Item::Leaving(moving) => self.on_leaving(now, &moving),
                     _ => {}

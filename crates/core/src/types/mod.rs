@@ -1,5 +1,6 @@
 //! The plain data that everything else uses: ids, keys, times, events.
 
+pub mod calendar;
 pub mod encoding;
 pub mod event;
 pub mod hex;
@@ -7,6 +8,7 @@ pub mod id;
 pub mod link;
 pub mod manner;
 pub mod name;
+pub mod password;
 pub mod rng;
 pub mod secret;
 pub mod server;

@@ -68,7 +68,7 @@ impl Secret {
     /// # Errors
     /// What is wrong with it and what to do.
     pub fn check_new(&self) -> Result<(), String> {
-        if self.0.chars().count() < PASSWORD_CHARS_MIN {
+        if super::password::normalize(self).0.chars().count() < PASSWORD_CHARS_MIN {
             return Err(format!("a password has at least {PASSWORD_CHARS_MIN} characters"));
         }
         if self.0.len() > PASSWORD_BYTES_MAX {

@@ -113,13 +113,28 @@ impl Token {
         if blake3::keyed_hash(&key.0, body) != blake3::Hash::from_bytes(mac) {
             return None;
         }
+        Self::decode(body).filter(|token| token.cluster == cluster)
+    }
+
+    /// Reads a token without checking its MAC. For clients, which do not have the key.
+    pub fn unverified(bytes: &[u8]) -> Option<Self> {
+        Self::decode(bytes.get(..bytes.len().checked_sub(MAC_BYTES)?)?)
+    }
+
+    /// Whether this token is for the same account as `other`, from a later login or password.
+    pub fn supersedes(&self, other: &Self) -> bool {
+        let set_at = |token: &Self| token.given.map(|given| given.set_at);
+        self.account == other.account && self.given != other.given && set_at(self) >= set_at(other)
+    }
+
+    fn decode(body: &[u8]) -> Option<Self> {
         let (token, rest) = postcard::take_from_bytes::<Self>(body).ok()?;
         let given = match rest {
             [] => None,
             // A newer version may say more behind it.
             rest => Some(postcard::take_from_bytes(rest).ok()?.0),
         };
-        (token.cluster == cluster).then_some(Self { given, ..token })
+        Some(Self { given, ..token })
     }
 }
 

@@ -133,6 +133,14 @@ pub fn owner_link(config: &Config, tell: impl FnMut(&str)) -> Result<String, Ask
     Asked::begin(&config.data, &Command::Owner)?.finish(tell)
 }
 
+/// Has a running server make a password reset link. Returns it once for programs and once for browsers, a line each.
+///
+/// # Errors
+/// See [`AskError`].
+pub fn reset_link(config: &Config, nick: &str) -> Result<String, AskError> {
+    Asked::begin(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
+}
+
 /// Where the server that uses the data folder listens; `None` if it does not say: it may be frozen, or
 /// older than this question.
 ///

@@ -12,7 +12,7 @@ mod socket;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use ask::listens;
-pub use ask::{AskError, backup, drain, live_link, owner_link, reload};
+pub use ask::{AskError, backup, drain, live_link, owner_link, reload, reset_link};
 pub(crate) use socket::Socket;
 
 /// What the operator wants.
@@ -37,6 +37,11 @@ pub(crate) enum Command {
     Live,
     /// Make a link for a new owner of the cluster.
     Owner,
+    /// Make a password reset link.
+    Reset {
+        /// The account's name.
+        nick: String,
+    },
 }
 
 /// What becomes of a server that is not drained in time.

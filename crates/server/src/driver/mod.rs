@@ -402,6 +402,9 @@ impl Driver {
                 uses_changes: self.replica.uses_changes(),
             })),
             Ask::State(answer) => drop(answer.send(self.replica.state())),
+            Ask::ResetLink(nick, answer) => {
+                drop(answer.send(self.replica.reset_link(self.clock.now(), &nick)));
+            }
             Ask::Owner(answer) => drop(answer.send(self.replica.owner())),
             Ask::WebAddress(answer) => {
                 drop(answer.send(self.replica.web_address().map(str::to_owned)));

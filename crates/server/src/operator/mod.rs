@@ -7,6 +7,7 @@ mod drain;
 use std::sync::Arc;
 use std::time::Duration;
 
+use chatty_core::types::secret::Secret;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{Semaphore, oneshot};
@@ -109,7 +110,20 @@ async fn command(link: &mut Link, door: &Door) -> std::io::Result<()> {
             link.say(&door.page.live_link().map_or_else(Reply::Error, Reply::Done)).await
         }
         Command::Owner => send_owner_link(link, door).await,
+        Command::Reset { nick } => send_reset_link(link, door, nick).await,
     }
+}
+
+async fn send_reset_link(link: &mut Link, door: &Door, nick: String) -> std::io::Result<()> {
+    let reply = match ask(&door.doors, |answer| Ask::ResetLink(nick, answer)).await {
+        Some(Ok(made)) => {
+            tracing::info!(nick = made.name, "a password reset link was made");
+            Reply::Done(made.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
+        }
+        Some(Err(why)) => Reply::Error(why),
+        None => Reply::Error("the server is stopping".into()),
+    };
+    link.say(&reply).await
 }
 
 async fn send_owner_link(link: &mut Link, door: &Door) -> std::io::Result<()> {

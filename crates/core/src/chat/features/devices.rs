@@ -1,20 +1,24 @@
 //! The devices on which somebody uses his account without saying the password, and how one is taken back that was
 //! lost.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::kept::DEVICE;
+use super::reset::PasswordResets;
 use super::{After, Ask, Effect, Feature, Refusal, Tell, Turn, cost};
 use crate::bugs::bug;
 use crate::chat::accounts::{self, Access};
 use crate::types::event::Merge;
+use crate::types::hex;
 use crate::types::id::{DeviceId, RoomId};
 use crate::wire::session::{Item, Why};
 
 /// The number of its changes.
 pub(crate) const KEPT: u16 = DEVICE;
 
-/// Asks for them. Answered by [`DevicesAre`], and done.
+/// Asks for them. Answered by [`DevicesAre`], by [`PasswordResets`] if there were any, and done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Devices {}
 
@@ -84,10 +88,35 @@ impl Ask for Devices {
                 whose: if this == Some(id) { Whose::This } else { Whose::Other },
             })
             .collect();
+        hide_needless_tags(&mut devices);
         devices.sort_by_key(|device| (std::cmp::Reverse(device.since_ms), device.id));
         turn.answer(Item::Fact(DevicesAre { devices }.fact()));
+        if let Some(resets) = PasswordResets::of(turn.rooms(), turn.account()) {
+            turn.answer(Item::Fact(resets.fact()));
+        }
         turn.done();
         Ok(())
+    }
+}
+
+/// Removes the tag that clients add to a hostname, as in `laptop (3fa9c1)`.
+fn without_tag(name: &str) -> &str {
+    let tagged = name.strip_suffix(')').and_then(|name| name.rsplit_once(" ("));
+    let is_tag = |tag: &str| tag.len() == 6 && hex::decode(tag).is_some();
+    tagged.filter(|(_, tag)| is_tag(tag)).map_or(name, |(host, _)| host)
+}
+
+/// Tags are shown only where they tell two devices apart.
+fn hide_needless_tags(devices: &mut [Device]) {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for device in &*devices {
+        *counts.entry(without_tag(&device.name).to_owned()).or_default() += 1;
+    }
+    for device in devices {
+        let host = without_tag(&device.name);
+        if counts.get(host) == Some(&1) {
+            device.name.truncate(host.len());
+        }
     }
 }
 

@@ -21,6 +21,7 @@ pub mod away;
 pub mod ban;
 pub mod census;
 pub mod chat_name;
+pub mod check_name;
 pub mod devices;
 pub mod doors;
 pub mod free;
@@ -46,6 +47,7 @@ pub mod quiet;
 pub mod refused;
 pub mod register;
 pub mod removed;
+pub mod reset;
 mod roles;
 mod rooms;
 pub(crate) mod seen;
@@ -189,6 +191,9 @@ features! {
     31 => invite::RevokeInvitations,
     32 => chat_name::SetChatName,
     33 => chat_name::GetChatInfo,
+    40 => reset::MakeResetLink,
+    41 => reset::ResetPassword,
+    42 => check_name::CheckName,
 }
 
 macro_rules! told {
@@ -216,6 +221,8 @@ told! {
     12 => over_tcp::OverTcp,
     13 => chat_name::ChatInfo,
     14 => invite::InvitationList,
+    20 => reset::ResetLink,
+    21 => reset::PasswordResets,
     27 => removed::Removed,
 }
 
@@ -262,6 +269,9 @@ kept! {
     REVOKED = 15 since 4,
     REVOKED_BEFORE = 16 since 4,
     CHAT_NAME = 17 since 4 => chat_name::changed,
+    RESET_LINK = 20 since 4,
+    RESET_CLAIM = 21 since 4,
+    RESET_RECORD = 22 since 4,
 }
 
 macro_rules! follow_up {

@@ -14,12 +14,14 @@ use super::turn::{Sought, Turn};
 use crate::chat::Chat;
 use crate::chat::accounts::{ACCOUNT, Access, DEVICES_GONE, Device, PASSWORD};
 use crate::chat::features::devices::KEPT as DEVICE;
+use crate::chat::features::reset::{self, logout_reason};
 use crate::chat::features::{Refusal, feature};
 use crate::io::{PasswordDone, PasswordWork};
 use crate::node::Node;
 use crate::store::register::RegisterKey;
 use crate::types::event::{Event, Merge};
 use crate::types::id::{AccountId, DeviceId, Mid, ReadToken, RoomId, SessionId};
+use crate::types::password::normalize;
 use crate::types::time::{Now, Time};
 use crate::types::token::{AddressHash, Given};
 use crate::wire::session::Why;
@@ -59,7 +61,7 @@ impl Turn<'_> {
     ///
     /// # Errors
     /// It is wrong, or there were too many wrong ones.
-    pub(crate) fn prove(&mut self, work: PasswordWork) -> Result<Proved, Refusal> {
+    pub(crate) fn prove(&mut self, mut work: PasswordWork) -> Result<Proved, Refusal> {
         let account = self.account();
         let event = self.rooms().password(account).map(|password| password.event);
         let Some(session) = self.chat.sessions.all.get_mut(&self.id) else {
@@ -77,6 +79,12 @@ impl Turn<'_> {
             let wait =
                 |ms: u32| format!("too many wrong passwords; try again in {} s", ms / 1000 + 1);
             tried.map_err(|ms| (Why::Forbidden, wait(ms)))?;
+        }
+        // Servers that predate resets do not normalise at login, and would reject the password as it was typed.
+        if let PasswordWork::Hash(new) | PasswordWork::Change { new, .. } = &mut work
+            && self.node.may_use(reset::LINKS).is_ok()
+        {
+            *new = normalize(new);
         }
         let why = Reading::Password(Box::new(self.whole.clone()), event);
         self.chat.sessions.look_at_password(self.node, self.id, why, work);
@@ -211,7 +219,9 @@ impl Chat {
         for id in ids {
             let Some(session) = self.sessions.all.get_mut(&id) else { continue };
             session.credentials.written(event.mid);
-            if let Err(why) = self.rooms.takes(account, session.credentials.given.as_ref()) {
+            let given = session.credentials.given;
+            if let Err(why) = self.rooms.takes(account, given.as_ref()) {
+                let why = logout_reason(&self.rooms, account, given.as_ref(), why);
                 self.turn_away(node, id, refusal(SESSION, Why::BadToken, why));
             }
         }

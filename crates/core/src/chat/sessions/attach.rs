@@ -12,6 +12,7 @@ use super::expected::Knows;
 use super::refuse::{No, SESSION, busy, refusal};
 use crate::chat::Chat;
 use crate::chat::features::cost;
+use crate::chat::features::reset::logout_reason;
 use crate::chat::rooms::Rooms;
 use crate::node::Node;
 use crate::store::register::RegisterKey;
@@ -173,7 +174,8 @@ impl Chat {
         };
         let Token { account, given, hlc: seen, .. } = token;
         let taken = self.rooms.takes(account, given.as_ref());
-        taken.map_err(|why| refusal(SESSION, Why::BadToken, why))?;
+        let reason = |why| logout_reason(&self.rooms, account, given.as_ref(), why);
+        taken.map_err(|why| refusal(SESSION, Why::BadToken, reason(why)))?;
         let mut need = self.bounded(node, token.vector);
         need.join(&attach.cursor);
         Ok(Admitted { account, given, seen, need })

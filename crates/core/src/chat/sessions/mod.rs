@@ -7,7 +7,7 @@
 //! Each file says at its top what it decides. Where to look for what:
 //!
 //! - a client comes and goes: `lifetime`, `door`, `attach`, `welcome`, `missed`, `tokens`; who is here: `here`
-//! - names and passwords: `login`, `brake`, `accounts`, `claims`, `guests`
+//! - names and passwords: `login`, `brake`, `accounts`, `reset`, `claims`, `guests`
 //! - a request on its way: it waits (`asks`), is too long or one too many (`size`, `rate`), is carried out (`requests`,
 //!   and `turn` if it is a feature's), reads the disk (`reads`), is answered (`answers`, `refuse`)
 //! - what it changes: `write`, unless it comes too late (`overtaken`); it counts before it is on the disk (`coming`),
@@ -56,6 +56,7 @@ mod reads;
 mod recent;
 mod refuse;
 mod requests;
+pub(crate) mod reset;
 mod send;
 mod shown;
 mod size;

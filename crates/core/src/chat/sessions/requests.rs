@@ -13,7 +13,9 @@ use super::turn::{Sought, Turn};
 use super::{Phase, Sessions, rate, size};
 use crate::bugs::bug;
 use crate::chat::Chat;
+use crate::chat::features::check_name::CheckName;
 use crate::chat::features::login::Login;
+use crate::chat::features::reset::ResetPassword;
 use crate::chat::features::{self, Ask, Effect, Feature as _, feature};
 use crate::io::Output;
 use crate::node::Node;
@@ -73,7 +75,9 @@ impl Chat {
             (Phase::New, Request::Feature(asked)) if is_invitation(&asked) => {
                 self.show_invitation(node, id, &asked);
             }
-            (Phase::New, _) => self.protocol_error(node, id, "the first request is no attach"),
+            (Phase::New, request) if !precedes_attach(&request) => {
+                self.protocol_error(node, id, "the first request is no attach");
+            }
             (_, Request::Attach(_)) => self.protocol_error(node, id, "a second attach"),
             (_, Request::Unattended(_)) => {
                 self.protocol_error(node, id, "that nobody reads along is said before the attach");
@@ -121,7 +125,7 @@ impl Chat {
             let durable = node.broadcast.durable().upto(node.own_log());
             let Some(session) = self.sessions.all.get_mut(&id) else { return };
             let has_settled = session.has_settled(node, durable);
-            let ready = session.is_live()
+            let ready = (session.is_live() || session.phase == Phase::New)
                 && session.asks.reading.is_none()
                 && session
                     .asks
@@ -247,6 +251,12 @@ fn not_durable(node: &Node, key: Key) -> Option<u64> {
 
 fn is_login(request: &Request) -> bool {
     matches!(request, Request::Feature(asked) if asked.number == Login::NUMBER)
+}
+
+/// Features that are queued and run like any other, but before the session has an account.
+fn precedes_attach(request: &Request) -> bool {
+    let numbers = [ResetPassword::NUMBER, CheckName::NUMBER];
+    matches!(request, Request::Feature(asked) if numbers.contains(&asked.number))
 }
 
 /// Requests that need not wait for the session's own writes: they read no shared state.

@@ -36,6 +36,7 @@ mod people;
 mod pins;
 mod rates;
 mod reading;
+mod reset;
 mod retention;
 mod revocation;
 mod rooms;

@@ -1,7 +1,9 @@
 //! Coming in by name and password.
 
 use super::*;
+use crate::chat::features::check_name::CheckName;
 use crate::chat::features::login::{LoggedIn, Login};
+use crate::chat::features::reset::ResetPassword;
 use crate::chat::features::{Feature as _, Tell as _};
 use crate::client::{Journal, Note};
 use crate::types::secret::Secret;
@@ -20,6 +22,7 @@ fn said(client: &mut Client) -> Vec<String> {
             let login: Login = postcard::from_bytes(&what).unwrap();
             format!("login {} {}", login.name, login.password.reveal())
         }
+        Request::Feature(Asked { number: CheckName::NUMBER, .. }) => "check the name".into(),
         Request::Attach(attach) => format!("attach {:?} as {:?}", attach.token, attach.nick),
         Request::Detach(_) => "detach".into(),
         other => panic!("{other:?}"),
@@ -193,4 +196,56 @@ fn whoever_is_at_an_older_server_is_told_that_it_knows_no_passwords() {
     let why = "s1 knows no passwords: it runs an older version; upgrade it";
     assert_eq!(client.log_in(at(1), login()), Err(Failure::Refused(Code::Unknown, why.into())));
     assert_eq!(client.server(), Some(&slot("s1")), "it stays there");
+}
+
+#[test]
+fn a_reset_is_retried_at_the_next_server_with_the_same_id() {
+    let mut client = Client::new(config(), 1);
+    let (secret, password) = (Secret::new("link"), Secret::new("battery staple"));
+    let reset = ResetPassword { secret, password, device: "laptop".into() };
+    client.reset_password(at(0), &reset).unwrap();
+    client.handle_timeout(at(0));
+    let ids = [(); 2].map(|()| {
+        let (conn, _) = dialed(&mut client);
+        client.handle(at(2), Input::Connected(conn));
+        let sent = requests(&mut client);
+        let [Request::Feature(asked)] = &sent[..] else { panic!("{sent:?}") };
+        assert_eq!(asked.number, ResetPassword::NUMBER);
+        refuse(&mut client, conn, Code::NotReady);
+        asked.mid
+    });
+    assert_eq!(ids[0], ids[1]);
+}
+
+/// A new guest whose name check waits for its answer.
+fn checking() -> (Client, Conn) {
+    let mut client =
+        Client::new(Config { nick: Some("bob".into()), ..config() }, 1).checking_name();
+    client.handle_timeout(at(0));
+    let (conn, _) = dialed(&mut client);
+    client.handle(at(1), Input::Connected(conn));
+    assert_eq!(said(&mut client), ["check the name"]);
+    (client, conn)
+}
+
+#[test]
+fn a_guest_that_checks_its_name_attaches_only_if_it_is_free() {
+    let (mut client, conn) = checking();
+    let done = crate::wire::session::Plain { request: RequestId(1) };
+    client.handle(at(2), Input::Item(conn, Item::Done(done)));
+    assert_eq!(said(&mut client), ["attach [] as Some(\"bob\")"]);
+
+    let (mut client, conn) = checking();
+    refuse(&mut client, conn, Code::Conflict);
+    let why = Failure::Refused(Code::Conflict, "no".into());
+    assert_eq!(events(&mut client), [ClientEvent::Ended(Some(why))]);
+}
+
+#[test]
+fn a_guest_attaches_without_the_name_check_if_a_server_is_too_old_for_it() {
+    let (mut client, conn) = checking();
+    refuse(&mut client, conn, Code::Protocol);
+    let (conn, _) = dialed(&mut client);
+    client.handle(at(3), Input::Connected(conn));
+    assert_eq!(said(&mut client), ["attach [] as Some(\"bob\")"]);
 }

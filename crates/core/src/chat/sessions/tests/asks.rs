@@ -27,15 +27,16 @@ fn by<T: Ord>(asks: &[Request], what: impl Fn(&dyn Ask) -> T) -> BTreeMap<T, BTr
 #[test]
 fn whoever_asks_pays_for_a_look_a_page_or_each_change() {
     let costs = by(&all_tries(), |ask| ask.cost());
-    let changes =
-        [1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 101, 102, 103, 104, 107];
+    let changes = [
+        1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
+    ];
     let expected = [
         (1, BTreeSet::from([26, 27, 33, 102])),
         (5, BTreeSet::from([109])),
-        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 105, 106, 108])),
+        (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 105, 106, 108])),
         (20, BTreeSet::from(changes)),
         (40, BTreeSet::from([7, 10, 15])),
-        (80, BTreeSet::from([13, 22])),
+        (80, BTreeSet::from([13, 22, 41])),
     ];
     assert_eq!(costs, BTreeMap::from(expected));
 }
@@ -69,7 +70,11 @@ fn every_text_that_somebody_sends_is_held_against_its_bound() {
     texts.remove("");
     let expected = [
         ("link", BTreeSet::from([18, 20, 31])),
-        ("name", BTreeSet::from([8, 10, 12, 23, 26, 27, 32, 101, 102, 105, 106, 107, 108, 109])),
+        ("link, password, device's name", BTreeSet::from([41])),
+        (
+            "name",
+            BTreeSet::from([8, 10, 12, 23, 26, 27, 32, 42, 101, 102, 105, 106, 107, 108, 109]),
+        ),
         ("name, name", BTreeSet::from([22, 104])),
         ("name, name, reason", BTreeSet::from([103])),
         ("name, password, device's name", BTreeSet::from([13, 14])),

@@ -9,6 +9,7 @@ use crate::chat::features::away::Away;
 use crate::chat::features::ban::{Ban, Sentence};
 use crate::chat::features::census::PeopleOfCluster;
 use crate::chat::features::chat_name::{GetChatInfo, SetChatName};
+use crate::chat::features::check_name::CheckName;
 use crate::chat::features::devices::{Devices, TakeBack};
 use crate::chat::features::doors::{Door, Listing, SetRoom};
 use crate::chat::features::free::FreeName;
@@ -25,6 +26,7 @@ use crate::chat::features::people::Watch;
 use crate::chat::features::pins::{Pin, Pins, Place};
 use crate::chat::features::quiet::Quiet;
 use crate::chat::features::register::Register;
+use crate::chat::features::reset::{MakeResetLink, ResetPassword};
 use crate::chat::features::settings::{Set, Setting, Switch};
 use crate::chat::features::suspend::{Suspend, Term};
 use crate::chat::features::whom::Whom;
@@ -114,6 +116,9 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
         asked(n, &RevokeInvitations::Link(password())),
         asked(n, &SetChatName { name: name() }),
         asked(n, &GetChatInfo {}),
+        asked(n, &MakeResetLink { account: eve.account }),
+        asked(n, &ResetPassword { secret: password(), password: password(), device: name() }),
+        asked(n, &CheckName { name: name() }),
     ];
     tries.extend(both(n, Open { request, room: name(), last: 50, mode: Mode::Join }));
     tries.extend(both(n, Close { request, room: name(), mode: CloseMode::Leave }));

@@ -1,0 +1,79 @@
+//! Resetting a forgotten password with the real programs.
+
+use std::process::Output;
+
+use chatty_tests::{Person, TestCluster};
+
+/// Runs a `chatty-server` command on the cluster's folder.
+fn operate(cluster: &TestCluster, arguments: &[&str]) -> Output {
+    let dir = cluster.dir();
+    cluster.operate(&[arguments, &["--dir", dir.to_str().expect("a readable path")]].concat())
+}
+
+#[track_caller]
+fn first_line(done: &Output) -> String {
+    assert!(done.status.success(), "{done:?}");
+    String::from_utf8_lossy(&done.stdout).lines().next().expect("a line").to_owned()
+}
+
+/// Makes ann the owner, and registers them and bob.
+#[track_caller]
+fn owner_and_user(cluster: &TestCluster) -> (Person, Person) {
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    ann.ok(&["own", &first_line(&operate(cluster, &["owner"]))]);
+    for person in [&ann, &bob] {
+        first_line(&person.feed(&["register"], b"correct horse\n"));
+    }
+    cluster.wait_converged();
+    (ann, bob)
+}
+
+/// Pastes a link and a new password into `chatty accept`.
+fn accept(person: &Person, link: &str, password: &str) -> Output {
+    person.feed(&["accept", "--json"], format!("{link}\n{password}\n").as_bytes())
+}
+
+#[test]
+fn the_owners_link_resets_a_password_once_while_a_server_is_down_and_says_who_did() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = owner_and_user(&cluster);
+    assert!(bob.refused(&["reset-password", "ann"]).contains("only the owner"));
+    let made = ann.ok(&["reset-password", "bob"]);
+    assert_eq!((&made[0]["type"], &made[0]["nick"]), (&"reset-link".into(), &"bob".into()));
+    let link = made[0]["links"][0].as_str().expect("a link");
+    cluster.wait_converged();
+    cluster.ok(&["kill", "s1"]);
+
+    let laptop = bob.at("laptop");
+    let done = first_line(&accept(&laptop, link, "battery staple"));
+    assert_eq!(done, r#"{"type":"password-reset","nick":"bob"}"#);
+    let devices = laptop.ok(&["devices"]);
+    assert_eq!((devices.len(), &devices[0]["resets"][0]["by"]), (1, &"ann".into()), "{devices:?}");
+    let why = bob.refused(&["rooms"]);
+    assert!(why.contains("Your password was reset on 2") && why.contains("from ann"), "{why}");
+
+    let again = accept(&bob, link, "another horse");
+    assert!(String::from_utf8_lossy(&again.stderr).contains("already used"), "{again:?}");
+    first_line(&bob.feed(&["login", "bob"], b"battery staple\n"));
+    let (_, secret) = link.rsplit_once('/').expect("a link");
+    assert!(cluster.names().iter().all(|name| !cluster.log_of(name).contains(secret)));
+}
+
+#[test]
+fn an_owner_who_forgot_their_password_gets_a_link_on_a_server() {
+    let cluster = TestCluster::up(1);
+    let (ann, _) = owner_and_user(&cluster);
+    assert!(ann.refused(&["reset-password", "ann"]).contains("chatty-server reset-password"));
+    let unknown = operate(&cluster, &["reset-password", "nobody"]);
+    assert!(
+        String::from_utf8_lossy(&unknown.stderr).contains("No account is named"),
+        "{unknown:?}"
+    );
+
+    let link = first_line(&operate(&cluster, &["reset-password", "ann"]));
+    // This computer is still logged in.
+    first_line(&accept(&ann, &link, "battery staple"));
+    ann.ok(&["people"]);
+    let devices = ann.feed(&["devices"], b"");
+    assert!(String::from_utf8_lossy(&devices.stdout).contains("from a server operator"));
+}
