@@ -11,6 +11,8 @@ use serde_json::Value;
 
 #[path = "browser/invitations.rs"]
 mod invitations;
+#[path = "browser/rooms.rs"]
+mod rooms;
 #[path = "browser/slow.rs"]
 mod slow;
 

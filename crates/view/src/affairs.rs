@@ -37,7 +37,7 @@ pub(crate) enum Then {
 }
 
 /// Asks that belong to no conversation.
-const NOWHERE: ConversationId = ConversationId::Room(RoomId::cluster());
+pub(crate) const NOWHERE: ConversationId = ConversationId::Room(RoomId::cluster());
 
 impl View {
     /// The results of the user's [`AccountAction`]s.
@@ -99,6 +99,8 @@ impl View {
             AccountAction::AppointModerator(room, account) => {
                 self.settle_by(&Appoint { room, account, rank: Rank::Op }, Then::Rooms);
             }
+            AccountAction::CreateRoom { name, is_private } => self.create_room(&name, is_private),
+            AccountAction::LoadDirectory => self.load_directory(),
             AccountAction::LoadAccount => self.look_at(Then::Account),
             AccountAction::LoadUsers => self.look_at(Then::People),
             AccountAction::LoadRooms => self.look_at(Then::Rooms),

@@ -10,8 +10,9 @@ use crate::affairs::Then;
 use crate::affairs::errands::Errand;
 use crate::affairs::places::Care;
 use crate::conversation::{Standing, joined};
+use crate::directory::NewRoom;
 use crate::lists;
-use crate::model::{ConversationId, EntryKind, RequestStatus};
+use crate::model::{ConversationId, Directory, EntryKind, RequestStatus};
 use crate::rooms::UNLISTED;
 use crate::view::{Ahead, Following, View};
 
@@ -52,6 +53,10 @@ pub(crate) enum Asked {
     Known,
     /// To make a room of that name, and go there.
     Made(String),
+    /// To create a room from a form.
+    CreateRoom(NewRoom),
+    /// To load the room directory.
+    Directory,
     /// To give a room that name.
     Renamed(String),
     /// To tell it.
@@ -110,6 +115,11 @@ impl View {
                 }
                 None => self.tell_front(EntryKind::Info, format!("made: /join {name} goes there")),
             },
+            (Asked::CreateRoom(room), answer) => self.on_room_created(room, answer),
+            (Asked::Directory, Answer::Rooms(list)) => {
+                let rooms = list.rooms.into_iter().map(Into::into).collect();
+                self.affairs.directory = Directory { rooms, status: RequestStatus::Done };
+            }
             (Asked::Renamed(name), _) => self.called(conv, &name),
             (Asked::Page(before), Answer::Page(page)) => self.on_page(conv, before, &page),
             (Asked::Person(text), Answer::Who(found)) => match found.people.into_iter().next() {
@@ -241,6 +251,11 @@ impl View {
             }
             Asked::Owner => {
                 self.affairs.is_owner = false;
+                return;
+            }
+            Asked::CreateRoom(room) => return self.on_room_refused(&room, why, failure),
+            Asked::Directory => {
+                self.affairs.directory.status = RequestStatus::Failed(failure.to_string());
                 return;
             }
             Asked::Look => return,

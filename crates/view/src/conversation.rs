@@ -11,7 +11,7 @@ use chatty_core::session::{Mode, by_id};
 use chatty_core::time::{Key, Time};
 
 use crate::model::{ConversationId, MemberList};
-use crate::timeline::Timeline;
+use crate::timeline::{LINES_ASIDE_MAX, Timeline};
 use crate::topic::RoomTopic;
 use crate::view::Divider;
 
@@ -56,6 +56,8 @@ pub(crate) struct Conversation {
     pub(crate) called_at: Option<Key>,
     /// The last line that any server told of in the list.
     pub(crate) last: Option<Key>,
+    /// How many entries it retains while it isn't active.
+    pub(crate) entries_max: usize,
     /// When it was last in front: the one that was not for the longest time is closed first.
     pub(crate) visited: u64,
     /// The newest ticket when the servers last told of it; `None` if they never did, or if it is gone.
@@ -101,6 +103,11 @@ impl News {
 }
 
 impl Conversation {
+    /// Whether it is someone else's private room without any message, so that no unread count points to it.
+    pub(crate) fn is_empty_group(&self) -> bool {
+        self.door == Door::Invited && self.rank != Some(Rank::Founder) && self.last.is_none()
+    }
+
     pub(crate) fn new(name: String) -> Self {
         Self {
             name,
@@ -126,6 +133,7 @@ impl Conversation {
             divider: None,
             called_at: None,
             last: None,
+            entries_max: LINES_ASIDE_MAX,
             visited: 0,
             told: None,
             watched: Ticket::default(),

@@ -21,6 +21,8 @@ pub(crate) struct Kept {
     pub(crate) names: Names,
     /// People who were taken off the list. Earlier programs leave nothing here, either.
     pub(crate) taken_off: Vec<AccountId>,
+    /// Groups without messages that the user has opened. Earlier releases neither write nor read this.
+    pub(crate) opened_groups: Vec<RoomId>,
 }
 
 /// Names that a program would not know if it begins without any server, for what it shows and sends. They stand behind
@@ -73,6 +75,7 @@ impl Kept {
             return Self::default();
         };
         let (names, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
+        let (taken_off, rest) = postcard::take_from_bytes(rest).unwrap_or_default();
         Self {
             front: front.map(|(conv, name)| (conv.into(), name)),
             drafts: drafts
@@ -80,7 +83,8 @@ impl Kept {
                 .map(|(conv, name, text)| (conv.into(), name, text))
                 .collect(),
             names,
-            taken_off: postcard::from_bytes(rest).unwrap_or_default(),
+            taken_off,
+            opened_groups: postcard::from_bytes(rest).unwrap_or_default(),
         }
     }
 
@@ -88,7 +92,13 @@ impl Kept {
         let front = self.front.map(|(conv, name)| (conv.into(), name));
         let drafts = self.drafts.into_iter().map(|(conv, name, text)| (conv.into(), name, text));
         let written = Written { front, drafts: drafts.collect() };
-        chatty_core::types::written(&(VERSION, written, self.names, self.taken_off))
+        chatty_core::types::written(&(
+            VERSION,
+            written,
+            self.names,
+            self.taken_off,
+            self.opened_groups,
+        ))
     }
 }
 
@@ -105,6 +115,7 @@ mod tests {
             drafts: vec![(person, "cook".into(), "is there".into())],
             names: Names { me: "bosun".into(), people: vec![], rooms: vec![RoomId::new(1)] },
             taken_off: vec![AccountId::new(3)],
+            opened_groups: vec![RoomId::new(4)],
         };
         assert_eq!(Kept::read(&kept.clone().write()), kept);
     }

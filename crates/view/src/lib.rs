@@ -29,6 +29,7 @@ pub mod affairs;
 mod invitations;
 mod owner;
 mod rooms;
+mod directory;
 mod show;
 pub mod released;
 

@@ -10,6 +10,7 @@
 mod account;
 mod action;
 mod conversation;
+mod directory;
 mod entry;
 mod invitation;
 mod snapshot;
@@ -22,6 +23,7 @@ pub use conversation::{
     ActiveConversation, ConversationId, ConversationSummary, HistoryState, Member, MemberList,
     Presence, Role,
 };
+pub use directory::{Directory, DirectoryRoom};
 pub use entry::{Author, DeliveryState, EntryId, EntryKind, TextSpan, TimelineEntry};
 pub use invitation::{ChatSummary, InvitationSummary};
 pub use snapshot::{ConnectionState, Notification, ServerStatus, Snapshot};

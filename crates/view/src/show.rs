@@ -78,12 +78,15 @@ impl View {
                 (true, ConversationId::Room(_)) => (0, c.news.calls),
                 (true, ConversationId::Person(_)) => (0, 0),
             };
+            let is_opened = self.front == Some(*conv)
+                || matches!(conv, ConversationId::Room(room) if self.opened_groups.contains(room));
             ConversationSummary {
                 id: *conv,
                 name: c.name.clone(),
                 is_private: c.door == Door::Invited,
                 unread,
                 mentions: calls,
+                is_new: c.is_empty_group() && !is_opened,
                 is_muted: self.is_muted(*conv),
                 is_active: self.front == Some(*conv),
                 has_draft: !c.draft.is_empty(),

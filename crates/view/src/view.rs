@@ -93,6 +93,8 @@ pub struct View {
     pub(crate) conversations: BTreeMap<ConversationId, Conversation>,
     /// People who were taken off the list, up to [`CONVERSATIONS_MAX`]. They come back with a new line.
     taken_off: BTreeSet<AccountId>,
+    /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
+    pub(crate) opened_groups: BTreeSet<RoomId>,
     pub(crate) front: Option<ConversationId>,
     /// Where its person was before he went through the conversations with news.
     back_to: Option<ConversationId>,
@@ -171,6 +173,7 @@ impl View {
             visits: 0,
             conversations: BTreeMap::new(),
             taken_off: BTreeSet::new(),
+            opened_groups: BTreeSet::new(),
             front: None,
             back_to: None,
             ahead: None,

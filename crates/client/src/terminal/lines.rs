@@ -6,6 +6,7 @@
 
 use std::borrow::Cow;
 
+use chatty_view::text::url_of;
 use chatty_view::{
     ActiveConversation, Author, DeliveryState, EntryKind, HistoryState, TextSpan, TimelineEntry,
 };
@@ -314,7 +315,7 @@ impl Look<'_> {
         let theme = self.theme;
         match span {
             TextSpan::Link(link) => {
-                vec![Piece::new(link, style.patch(theme.link)).with(Hit::Link(link.clone()))]
+                vec![Piece::new(link, style.patch(theme.link)).with(Hit::Link(url_of(link)))]
             }
             TextSpan::Mention(name) => {
                 vec![Piece::new(name, style.patch(theme.name(name.trim_start_matches('@'))))]

@@ -15,7 +15,8 @@ pub(crate) use words::Words;
 pub enum Span {
     /// Plain.
     Text(String),
-    /// An address to open, `http` or `https`, whole.
+    /// A web address as it was written, whole. It starts with `http://`, `https://` or `www.`; [`url_of`] gives the
+    /// URL to open.
     Link(String),
     /// A name of somebody, as it was written: also with the `@` before it.
     Name(String),
@@ -25,6 +26,19 @@ pub enum Span {
     Code(String),
     /// Lines of code, without their marks. They stand apart: the line breaks next to them are in no piece.
     Block(String),
+}
+
+/// How a link without a scheme starts.
+const WWW: &str = "www.";
+
+/// The URL that the text of a [`Span::Link`] leads to.
+pub fn url_of(link: &str) -> String {
+    if starts_with(link, WWW) { format!("https://{link}") } else { link.to_owned() }
+}
+
+/// Whether the text starts with an ASCII prefix, in any case.
+fn starts_with(text: &str, prefix: &str) -> bool {
+    text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
 }
 
 /// Whether somebody calls me.
@@ -203,14 +217,15 @@ impl<'a, W: Wanted> Reader<'a, W> {
     fn link(&mut self, at: usize) -> Option<(usize, Span)> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
-        let is_scheme = |scheme: &&str| {
-            rest.get(..scheme.len()).is_some_and(|begin| begin.eq_ignore_ascii_case(scheme))
-        };
-        let scheme = ["https://", "http://"].into_iter().find(is_scheme)?;
+        let scheme =
+            ["https://", "http://", WWW].into_iter().find(|start| starts_with(rest, start))?;
         let host = &rest[scheme.len()..];
         if before.ends_with(|c: char| c.is_ascii_alphanumeric())
             || !host.starts_with(|c: char| c.is_alphanumeric() || c == '[')
         {
+            return None;
+        }
+        if scheme == WWW && !self.is_domain(before, host) {
             return None;
         }
         let mut end = scheme.len();
@@ -231,6 +246,17 @@ impl<'a, W: Wanted> Reader<'a, W> {
         }
         let link = rest[..end].trim_end_matches(TRAILING);
         (link.len() > scheme.len()).then(|| (at + link.len(), Span::Link(link.to_owned())))
+    }
+
+    /// Whether a `www.` between these texts starts a domain name. Two more labels must follow, and it must not be part
+    /// of an email address, a path or a longer name.
+    fn is_domain(&mut self, before: &str, host: &str) -> bool {
+        if before.ends_with(['@', '/', '.', '-', '_']) {
+            return false;
+        }
+        let rest = host.trim_start_matches(|c: char| c.is_alphanumeric() || c == '-');
+        self.steps += host.len() - rest.len();
+        rest.strip_prefix('.').is_some_and(|next| next.starts_with(char::is_alphanumeric))
     }
 
     /// The name or the word that begins here, and its end.
@@ -317,6 +343,19 @@ mod tests {
         ] {
             assert_eq!(seen(text), expected);
         }
+    }
+
+    #[test]
+    fn a_www_address_is_a_link_that_opens_with_https() {
+        assert_eq!(seen("see www.example.org."), "see L{www.example.org}.");
+        assert_eq!(seen("(WWW.my-ship.org/a?b=1)"), "(L{WWW.my-ship.org/a?b=1})");
+        for text in
+            ["www.", "www.no", "www.no. Yes", "awww.so.cute", "x@www.x.org", "ftp://www.x.org"]
+        {
+            assert_eq!(seen(text), text);
+        }
+        let urls = ["Www.x.org/a", "http://www.x.org"].map(url_of);
+        assert_eq!(urls, ["https://Www.x.org/a", "http://www.x.org"]);
     }
 
     #[test]
@@ -411,7 +450,7 @@ mod tests {
         #[test]
         fn a_long_text_takes_no_more_steps_for_each_character(
             begin in "[`ahn:/. (\n]{0,8}",
-            again in "(`|``|```|ann|http://|free|[ (@.\n-]|\\PC){1,6}",
+            again in "(`|``|```|ann|http://|www\\.|free|[ (@.\n-]|\\PC){1,6}",
         ) {
             let text = begin + &again.repeat(200);
             let (_, steps) = read(&text, &callers());

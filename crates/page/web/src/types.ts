@@ -12,7 +12,12 @@ export type AccountAction = { "register": [string, string] }
   | { "unsuspend": string }
   | { "release_name": string }
   | { "set_cluster_role": [string, Role] }
-  | { "appoint_moderator": [string, string] } | "load_account" | "load_users" | "load_rooms";
+  | { "appoint_moderator": [string, string] }
+  | { "create_room": {
+/** The name as typed. Surrounding spaces and a leading `#` are ignored. */
+name: string,
+/** Whether only invited people can find and read it. */
+is_private: boolean, } } | "load_directory" | "load_account" | "load_users" | "load_rooms";
 
 export type AccountState = {
 /** The status of the latest request. */
@@ -31,6 +36,8 @@ invitations: Array<InvitationSummary>,
 users: Array<UserSummary>,
 /** The cluster's rooms, sorted by id. */
 rooms: Array<RoomSummary>,
+/** The rooms that the user can see. */
+directory: Directory,
 };
 
 export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
@@ -131,6 +138,8 @@ is_private: boolean,
 unread: number,
 /** Unread mentions, highlights and direct messages. Muting leaves only mentions by name in rooms. */
 mentions: number,
+/** Whether it is a group that someone added the user to, which has no messages and hasn't been opened here. */
+is_new: boolean,
 /** Whether it is muted. */
 is_muted: boolean,
 /** Whether it is the active conversation. */
@@ -152,6 +161,24 @@ name: string,
 since_ms: number,
 /** Whether it is the device of this session. */
 is_current: boolean,
+};
+
+export type Directory = {
+/** The rooms, sorted by name. The previous list stays while a new one loads. */
+rooms: Array<DirectoryRoom>,
+/** The status of the latest load. */
+status: RequestStatus,
+};
+
+export type DirectoryRoom = {
+/** The room's id. */
+id: string,
+/** Its name. */
+name: string,
+/** Its topic; empty if it has none, or if the room is private and the user isn't a member. */
+topic: string,
+/** The number of members and current readers; 0 if the room is private and the user isn't a member. */
+members: number,
 };
 
 export type EntryId = number;

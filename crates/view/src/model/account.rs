@@ -7,7 +7,7 @@ use chatty_core::id::{AccountId, DeviceId, RoomId};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
 
-use super::{ChatSummary, InvitationSummary, Presence, Role};
+use super::{ChatSummary, Directory, InvitationSummary, Presence, Role};
 use crate::affairs::errands::Begun;
 
 /// A request about the user's account, or about the cluster.
@@ -50,6 +50,15 @@ pub enum AccountAction {
         #[cfg_attr(feature = "ts", ts(type = "string"))] RoomId,
         #[cfg_attr(feature = "ts", ts(type = "string"))] AccountId,
     ),
+    /// Creates a room, and opens it unless the user has moved on in the meantime.
+    CreateRoom {
+        /// The name as typed. Surrounding spaces and a leading `#` are ignored.
+        name: String,
+        /// Whether only invited people can find and read it.
+        is_private: bool,
+    },
+    /// Loads [`AccountState::directory`].
+    LoadDirectory,
     /// Loads [`AccountState::devices`] and [`AccountState::is_owner`].
     LoadAccount,
     /// Loads [`AccountState::users`].
@@ -86,6 +95,8 @@ pub struct AccountState {
     pub users: Vec<UserSummary>,
     /// The cluster's rooms, sorted by id.
     pub rooms: Vec<RoomSummary>,
+    /// The rooms that the user can see.
+    pub directory: Directory,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
     pub(crate) begun: Begun,

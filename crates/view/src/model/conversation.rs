@@ -40,6 +40,8 @@ pub struct ConversationSummary {
     pub unread: u8,
     /// Unread mentions, highlights and direct messages. Muting leaves only mentions by name in rooms.
     pub mentions: u8,
+    /// Whether it is a group that someone added the user to, which has no messages and hasn't been opened here.
+    pub is_new: bool,
     /// Whether it is muted.
     pub is_muted: bool,
     /// Whether it is the active conversation.

@@ -1,7 +1,7 @@
 //! The entries of a conversation's timeline.
 
 use chatty_core::id::AccountId;
-use chatty_core::types::text::Span;
+use chatty_core::types::text::{Span, url_of};
 use serde::{Deserialize, Serialize};
 
 /// Identifies a timeline entry within one session. It stays the same when the entry is sent, moved or edited.
@@ -113,7 +113,7 @@ pub enum DeliveryState {
 pub enum TextSpan {
     /// Plain text.
     Text(String),
-    /// A complete `http` or `https` URL.
+    /// A web address as written. It starts with `http://`, `https://` or `www.`; [`url_of`] gives the URL.
     Link(String),
     /// Another user's nickname as written, including any `@`.
     Mention(String),
@@ -152,6 +152,8 @@ impl From<TextSpan> for Span {
     fn from(span: TextSpan) -> Self {
         match span {
             TextSpan::Text(text) => Self::Text(text),
+            // Released programs open a link as it stands, so it must be a complete URL.
+            TextSpan::Link(text) if url_of(&text) != text => Self::Text(text),
             TextSpan::Link(text) => Self::Link(text),
             TextSpan::Mention(text) => Self::Name(text),
             TextSpan::Highlight(text) => Self::Me(text),

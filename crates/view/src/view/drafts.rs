@@ -45,6 +45,7 @@ impl View {
     pub(super) fn take_up(&mut self, kept: Kept, left: Vec<Note>) {
         self.called_before = kept.names.me;
         self.taken_off.extend(kept.taken_off);
+        self.opened_groups.extend(kept.opened_groups);
         for (conv, name, draft) in kept.drafts {
             self.conversation(conv, &name).draft = draft;
         }
@@ -93,7 +94,9 @@ impl View {
         let (me, people) = (self.my_name().to_owned(), self.people_kept());
         let names = Names { me, people, rooms };
         let taken_off = self.taken_off.iter().copied().collect();
-        self.outputs.push_back(Output::Keep(Kept { front, drafts, names, taken_off }.write()));
+        let opened_groups = self.opened_groups.iter().copied().collect();
+        let kept = Kept { front, drafts, names, taken_off, opened_groups };
+        self.outputs.push_back(Output::Keep(kept.write()));
     }
 
     /// Those with whom I talked last, and their names.

@@ -8,8 +8,8 @@ use super::closed::advice_after_leaving;
 use super::{CONVERSATIONS_MAX, Following, PAGE, View};
 use crate::asked::Asked;
 use crate::conversation::{Conversation, Standing};
-use crate::model::{ConversationId, EntryKind};
-use crate::timeline::{Keep, LINES_ASIDE_MAX};
+use crate::model::{ConversationId, EntryId, EntryKind};
+use crate::timeline::{Keep, LINES_ASIDE_MAX, LINES_MAX};
 
 /// Most rooms whose lines come by themselves. For the others the list tells what is new.
 const OPEN_MAX: usize = 32;
@@ -51,12 +51,13 @@ impl View {
         if conversation.draft.is_empty() {
             conversation.draft = std::mem::take(&mut self.homeless);
         }
+        let lowest = self.lowest;
         if self.front != Some(conv) {
             conversation.divider = conversation.beginning_of_news();
             self.lowest = None;
         }
         if let Some(before) = self.front.replace(conv).filter(|before| *before != conv) {
-            self.put_aside(before);
+            self.put_aside(before, lowest);
         }
         for (kind, text) in std::mem::take(&mut self.early) {
             self.tell(conv, kind, text);
@@ -68,10 +69,19 @@ impl View {
     }
 
     /// Its person went elsewhere. If he was put out of a room, it was in the list only to tell him why.
-    fn put_aside(&mut self, conv: ConversationId) {
+    fn put_aside(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
         let is_used = self.is_used(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
-        conversation.lines.trim(LINES_ASIDE_MAX, Keep::Newest);
+        // The entries around the scroll position stay, so that a front end can return to it.
+        let below = lowest.map_or(0, |id| conversation.lines.window(0, Some(id), |_| true).newer);
+        conversation.entries_max = (below + LINES_ASIDE_MAX).min(LINES_MAX);
+        conversation.lines.trim(conversation.entries_max, Keep::Newest);
+        if let ConversationId::Room(room) = conv
+            && conversation.is_empty_group()
+            && self.opened_groups.len() < CONVERSATIONS_MAX
+        {
+            self.opened_groups.insert(room);
+        }
         let is_out = matches!(conversation.standing, Standing::Out(_));
         if is_out && conversation.told.is_none() && !is_used {
             self.conversations.remove(&conv);

@@ -17,7 +17,7 @@ use crate::conversation::Conversation;
 use crate::line;
 use crate::lists;
 use crate::model::{AccountState, ConversationId, EntryKind, RequestStatus};
-use crate::timeline::{Entry, LINES_ASIDE_MAX, LINES_MAX};
+use crate::timeline::{Entry, LINES_MAX};
 use crate::trouble;
 
 impl View {
@@ -85,6 +85,7 @@ impl View {
     fn begin_anew(&mut self) {
         self.conversations.clear();
         self.taken_off.clear();
+        self.opened_groups.clear();
         (self.front, self.away) = (None, None);
         self.end_ahead();
         self.affairs =
@@ -157,7 +158,7 @@ impl View {
         if let Some(said) = own.and_then(|ticket| conversation.lines.take_own(ticket)) {
             (entry.id, entry.state) = (said.id, said.state);
         }
-        let most = if front == Some(conv) { LINES_MAX } else { LINES_ASIDE_MAX };
+        let most = if front == Some(conv) { LINES_MAX } else { conversation.entries_max };
         let (key, text, by_me) = (line.key(), entry.text.clone(), line.event.actor == me);
         let names_me = entry.names_me;
         let is_said = entry.mid.is_some();

@@ -27,6 +27,9 @@ impl View {
         let left = CONVERSATIONS_MAX.saturating_sub(self.awaited.len());
         self.awaited.extend(later.into_iter().take(left));
         for told in conversations {
+            if told.newest.is_some() {
+                self.opened_groups.remove(&told.room);
+            }
             let is_awaited = self.awaited.remove(&told.room);
             let (conv, name) = match &told.with {
                 With::Room { name, .. } => (ConversationId::Room(told.room), name),
@@ -82,6 +85,7 @@ impl View {
         }
         if !gone.is_empty() {
             let me = self.me();
+            self.opened_groups.retain(|room| !gone.contains(room));
             self.awaited.retain(|room| !gone.contains(room));
             self.take_off(|conv, _| gone.contains(&room_of(*conv, me)));
         }

@@ -1,6 +1,7 @@
 //! A view against a server of a few lines: it says yes, and what a test lets it say.
 
 mod connection;
+mod directory;
 mod errands;
 mod going;
 mod habits;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 
 use chatty_core::chat::features::census::{PeopleOfCluster, PeopleOfClusterAre, Place};
 use chatty_core::chat::features::doors::Door;
+use chatty_core::chat::features::group::Group;
 use chatty_core::chat::features::login::{LoggedIn, Login};
 use chatty_core::chat::features::mine::{Conversation as Told, Follow, Mine, Newest, With};
 use chatty_core::chat::features::names::DeleteRoom;
@@ -256,6 +258,17 @@ impl Face {
             Request::Feature(asked) if asked.number == TopicLine::NUMBER => {
                 let (request, lines, unreachable) = (asked.request, self.last.clone(), vec![]);
                 vec![Item::Page(Page { request, lines, more: true, complete: true, unreachable })]
+            }
+            Request::Feature(asked) if asked.what.windows(5).any(|name| name == b"taken") => {
+                refused_for(asked.request, Why::NameTaken)
+            }
+            Request::Feature(asked) if asked.number == Group::NUMBER => {
+                let Group { name, .. } = postcard::from_bytes(&asked.what).unwrap();
+                self.asked.push((asked.number, asked.what));
+                match name {
+                    Some(name) => self.hold(vec![opened(asked.request, &name, vec![])]),
+                    None => done(asked.request),
+                }
             }
             Request::Feature(asked) => {
                 self.asked.push((asked.number, asked.what));

@@ -113,7 +113,7 @@ export function App({ talk, leave, isNewOwner = false }: Props) {
       screen={screen}
       go={(conv) => go({ open: conv })}
       jump={() => setOpen("jump")}
-      browse={() => setOpen("group")}
+      browse={() => setOpen({ what: "browse", name: "" })}
       invite={() => setOpen("invite_all")}
       rename={() => setOpen("chat_name")}
       me={(beside) => setOpen({ what: "me", beside: beside.getBoundingClientRect() })}

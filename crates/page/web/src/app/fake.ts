@@ -17,7 +17,7 @@ import type {
   ConnectionState,
 } from "../types";
 import { MINUTE, NOW, type Place, line, longAgo, person, place, room, ship, spansOf } from "./ship";
-import { crew, decks, devices } from "./papers";
+import { crew, decks, devices, directory } from "./papers";
 import { type Talk, keyOf } from "./talk";
 
 /** How many older lines come at once. */
@@ -59,6 +59,8 @@ export class FakeSession implements Talk {
   rank: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
   guests = true;
+  /** The names of rooms that the user was just added to. */
+  added: string[] = [];
   #affairs: AccountState = {
     status: "idle",
     devices: [],
@@ -68,6 +70,7 @@ export class FakeSession implements Talk {
     invitations: [],
     users: [],
     rooms: [],
+    directory: { rooms: [], status: "idle" },
   };
   #places = ship();
   #front = this.#places[0];
@@ -213,6 +216,7 @@ export class FakeSession implements Talk {
       is_active: isSeen,
       has_draft: place.draft !== "",
       is_private: place.isClosed,
+      is_new: this.added.includes(place.name),
     };
   }
 
@@ -286,6 +290,7 @@ export class FakeSession implements Talk {
 
   #settle(affair: AccountAction): void {
     const affairs = this.#affairs;
+    if (affair === "load_directory") affairs.directory = { rooms: directory(), status: "done" };
     if (typeof affair === "string") return;
     affairs.status = "pending";
     setTimeout(() => {
@@ -293,6 +298,11 @@ export class FakeSession implements Talk {
         const [name, password] = affair.register;
         affairs.status = password.length < 8 ? { failed: "a password has at least 8 characters" } : "done";
         if (affairs.status === "done") affairs.devices = devices(name);
+      } else if ("create_room" in affair) {
+        const { name } = affair.create_room;
+        const isTaken = directory().some((room) => room.name === name);
+        affairs.status = isTaken ? { failed: `The name ${name} is taken. Choose another one.` } : "done";
+        if (!isTaken) this.#find(name);
       } else {
         if ("revoke_device" in affair)
           affairs.devices = affairs.devices.filter((device) => device.id !== affair.revoke_device);

@@ -1,36 +1,41 @@
 // What typed letters mean: all conversations, narrowed down as in the terminal.
 
-import type { Action, ConversationSummary } from "../types";
+import type { ConversationSummary, DirectoryRoom } from "../types";
+import { keyOf } from "./talk";
 
-/** A conversation, or one that is not there yet, by its name. */
-export type Found = { entry: ConversationSummary } | { room: string } | { person: string };
+/** One of the user's conversations, a room to join, someone to message, or the name for a new room. */
+export type Found =
+  { entry: ConversationSummary } | { join: DirectoryRoom } | { person: string } | { create: string };
 
-/** What the letters fit, best first: of those that fit equally well, first where somebody calls, then where
- *  something is unread. `@` wants people only, `#` rooms only. */
-export function find(typed: string, list: ConversationSummary[]): Found[] {
+/** What matches the typed text, best first. Among equal matches, mentions come first, then unread conversations, and
+ *  rooms that the user hasn't joined come last. `@` asks for people only, `#` for rooms only. */
+export function find(typed: string, list: ConversationSummary[], directory: DirectoryRoom[]): Found[] {
   const [, mark = "", name = ""] = /^([#@]?)(.*)$/su.exec(typed.trim()) ?? [];
-  const letters = name.toLowerCase();
-  const found = list
-    .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
-    .map((entry) => ({ entry, fit: fit(entry.name.toLowerCase(), letters) }))
-    .filter(({ fit }) => fit < NO);
-  const order = ({ mentions: calls, unread }: ConversationSummary) => (calls ? 0 : unread ? 1 : 2);
-  found.sort(
-    (a, b) => a.fit - b.fit || order(a.entry) - order(b.entry) || a.entry.name.localeCompare(b.entry.name),
-  );
-  const all: Found[] = found.map(({ entry }) => ({ entry }));
-  const isThere = found[0]?.fit === 0;
-  if (name && !isThere && mark !== "@") all.push({ room: name });
+  const match = (found: Found, title: string, order: number) => ({
+    found,
+    title,
+    order,
+    fit: fit(title.toLowerCase(), name.toLowerCase()),
+  });
+  const joined = new Set(list.map((entry) => keyOf(entry.id)));
+  const matches = [
+    ...list
+      .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
+      .map((entry) => match({ entry }, entry.name, entry.mentions ? 0 : entry.unread ? 1 : 2)),
+    ...directory
+      .filter((room) => mark !== "@" && !joined.has(keyOf({ room: room.id })))
+      .map((room) => match({ join: room }, room.name, 3)),
+  ].filter(({ fit }) => fit < NO);
+  matches.sort((a, b) => a.fit - b.fit || a.order - b.order || a.title.localeCompare(b.title));
+  const all = matches.slice(0, MATCHES_MAX).map(({ found }) => found);
+  const isThere = matches[0]?.fit === 0;
   if (name && !isThere && mark !== "#") all.push({ person: name });
+  if (name && !isThere && mark !== "@") all.push({ create: name });
   return all;
 }
 
-/** How to get there. */
-export function actOf(found: Found): Action {
-  if ("entry" in found) return { open: found.entry.id };
-  return { open_by_name: "room" in found ? found.room : `@${found.person}` };
-}
-
+/** The most matches that are offered. */
+const MATCHES_MAX = 200;
 const NO = 5;
 
 /** How well a name fits: 0 is whole, then how it begins, how a word in it begins, anywhere, the letters in order. */

@@ -60,6 +60,7 @@ function ListButton({ list, onClick }: { list: ConversationSummary[]; onClick: (
   const news = [
     mentions > 0 && `${countOf(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
     list.some((entry) => entry.unread > 0) && "unread messages",
+    list.some((entry) => entry.is_new) && "a new room",
   ].find(Boolean);
   return (
     <button class="to-list" onClick={onClick} aria-label={`Rooms and people${news ? `, ${news}` : ""}`}>

@@ -1,29 +1,36 @@
-// Ctrl-K: to any conversation by some of its letters, or into a new one.
+// Ctrl-K: finds any conversation or listed room by part of its name. It never creates a room itself.
 
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action, ConversationSummary } from "../types";
-import { type Found, actOf, find } from "./find";
+import { type Found, find } from "./find";
 import { countOf } from "./news";
 import { Sheet } from "./sheet";
+import type { Talk } from "./talk";
 
 interface Props {
+  talk: Talk;
   list: ConversationSummary[];
   act: (act: Action) => void;
+  /** Opens the form for a new room of that name. */
+  create: (name: string) => void;
   onClose: () => void;
 }
 
 const idOf = (nth: number) => `found-${String(nth)}`;
 
-export function Jump({ list, act, onClose }: Props) {
+export function Jump({ talk, list, act, create, onClose }: Props) {
   const [typed, setTyped] = useState("");
   const [at, setAt] = useState(0);
   const rows = useRef<HTMLUListElement>(null);
-  const found = find(typed, list);
+  useEffect(() => talk.act({ account: "load_directory" }), [talk]);
+  const found = find(typed, list, talk.affairs().directory.rooms);
   useLayoutEffect(() => rows.current?.children[at]?.scrollIntoView({ block: "nearest" }), [at]);
 
   const take = (found: Found | undefined) => {
-    onClose();
-    if (found) act(actOf(found));
+    if (!found) onClose();
+    else if ("entry" in found) act({ open: found.entry.id });
+    else if ("create" in found) create(found.create);
+    else act({ open_by_name: "join" in found ? found.join.name : `@${found.person}` });
   };
   const onKeyDown = (event: KeyboardEvent) => {
     const isControl = event.ctrlKey || event.metaKey;
@@ -45,7 +52,7 @@ export function Jump({ list, act, onClose }: Props) {
         aria-expanded="true"
         aria-controls="found"
         aria-activedescendant={found.length ? idOf(at) : undefined}
-        placeholder="A room or somebody"
+        placeholder="Find a room or person"
         autocomplete="off"
         spellcheck={false}
         enterkeyhint="go"
@@ -68,16 +75,26 @@ export function Jump({ list, act, onClose }: Props) {
 }
 
 function Row({ found }: { found: Found }) {
-  if ("room" in found)
+  if ("join" in found)
+    return (
+      <>
+        <span class="sign" aria-hidden="true">
+          #
+        </span>
+        <bdi>{found.join.name}</bdi>
+        <small>Join</small>
+      </>
+    );
+  if ("create" in found)
     return (
       <span>
-        Join <bdi>{found.room}</bdi>
+        Create a room named <bdi>{found.create}</bdi>…
       </span>
     );
   if ("person" in found)
     return (
       <span>
-        Write to <bdi>{found.person}</bdi>
+        Message <bdi>{found.person}</bdi>
       </span>
     );
   const { entry } = found;

@@ -89,7 +89,7 @@ interface RowProps {
 
 function Row({ entry, nth, go, row }: RowProps) {
   const { mentions: calls, unread } = entry;
-  const kind = calls || unread ? "news" : entry.is_muted ? "muted" : "";
+  const kind = calls || unread || entry.is_new ? "news" : entry.is_muted ? "muted" : "";
   return (
     <button
       class={kind}
@@ -112,8 +112,10 @@ function Row({ entry, nth, go, row }: RowProps) {
       )}
       {calls > 0 ? (
         <Count lines={calls} what={calls === 1 ? "mention" : "mentions"} kind="call" />
+      ) : unread > 0 ? (
+        <Count lines={unread} what="unread" kind="quiet" />
       ) : (
-        unread > 0 && <Count lines={unread} what="unread" kind="quiet" />
+        entry.is_new && <b class="added">New</b>
       )}
     </button>
   );

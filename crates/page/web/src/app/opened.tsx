@@ -3,6 +3,7 @@
 import type { ComponentChildren } from "preact";
 import type { Action, Snapshot } from "../types";
 import { AccountSheet, type Wish } from "./account";
+import { BrowseSheet } from "./browse";
 import { PersonCard, RoomCard } from "./cards";
 import { ChatNameSheet } from "./chat-name";
 import { GroupSheet } from "./group";
@@ -28,6 +29,8 @@ export type Open =
   | "crowd"
   /** The list of conversations, reached by Back. */
   | "home"
+  /** `name` is proposed for a new room. */
+  | { what: "browse"; name: string }
   | { what: "account"; wish?: Wish }
   | { what: "me"; beside: DOMRect }
   | { what: "room"; beside: DOMRect }
@@ -52,7 +55,15 @@ export function Opened(props: Props) {
   const { open, screen, talk, leave, list, crowd, act, go, command, setOpen } = props;
   const { active: front, me, clock_ms: now } = screen;
   const onClose = () => setOpen(null);
-  if (open === "jump") return <Jump list={screen.conversations} act={go} onClose={onClose} />;
+  const joined = screen.conversations;
+  if (open === "jump") {
+    const create = (name: string) => setOpen({ what: "browse", name });
+    return <Jump {...{ talk, create, onClose }} list={joined} act={go} />;
+  }
+  if (typeof open === "object" && open.what === "browse")
+    return (
+      <BrowseSheet {...{ talk, joined, go, onClose }} name={open.name} startGroup={() => setOpen("group")} />
+    );
   if (open === "keys") return <KeysSheet onClose={onClose} />;
   if (open === "group") return <GroupSheet {...{ screen, command, onClose }} />;
   if (open === "owner")

@@ -1,6 +1,6 @@
 // What the fake session tells beside the conversations: devices, the people of the cluster, its rooms.
 
-import type { DeviceSummary, RoomSummary, UserSummary } from "../types";
+import type { DeviceSummary, DirectoryRoom, RoomSummary, UserSummary } from "../types";
 import { MINUTE, NOW } from "./ship";
 
 export const devices = (nick: string): DeviceSummary[] => [
@@ -26,3 +26,13 @@ export const decks = (): RoomSummary[] =>
     members: 6 - nth,
     moderators: nth % 2 ? 0 : 1,
   }));
+
+export const directory = (): DirectoryRoom[] =>
+  (
+    [
+      ["cargo", "What is in which hold, and who signed for it", 4],
+      ["deck", "Anchor watch from eight.", 6],
+      ["galley", "", 5],
+      ["tea-time", "Biscuits at four", 1],
+    ] as const
+  ).map(([name, topic, members]) => ({ id: `room-${name}`, name, topic, members }));

@@ -33,7 +33,7 @@ test("keys lead to every conversation", async () => {
   expect(await after("Alt+ArrowDown")).toBe("watch-plan");
   expect(await after("Alt+a")).toBe("radio");
   expect(await after("Control+k", "g", "Enter")).toBe("galley");
-  expect(await after("Control+k", "t", "e", "a", "Enter")).toBe("tea");
+  expect(await after("Control+k", "t", "e", "a", "Enter")).toBe("tea-time");
   await page.keyboard.type("hi");
   expect(await box(page).inputValue()).toBe("hi");
 });
@@ -145,8 +145,9 @@ test.each([
   ["the entrance where no guests come in", "/?scene=shut", ""],
   ["a device that was taken back", "/?scene=locked", ""],
   ["jumping", "/", "Control+k"],
+  ["the room directory", "/", "Browse or create"],
   ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
-  ["a group", "/", "Browse or create"],
+  ["a group", "/", "Browse or create > start a private group"],
   ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
   ["somebody", "/?scene=owner", "cook > Moderate"],
   ["an account", "/?scene=owner", "bosun about me > My account > Change the password"],

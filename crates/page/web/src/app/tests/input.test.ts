@@ -18,6 +18,7 @@ async function pressEnter(page: Page, how: { windowsVirtualKeyCode: number; modi
 test.each([
   ["the composer", null, "Message to deck"],
   ["Ctrl-K", "Jump to", "Room or person"],
+  ["a form", "Browse or create", "Room name"],
 ])("Safari's Enter at the end of a composition confirms nothing in %s", async (_, button, label) => {
   const page = await chatty.open();
   if (button) await page.getByRole("button", { name: button }).click();

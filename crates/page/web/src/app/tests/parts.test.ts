@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import type { ConversationSummary } from "../../types";
 import { agreed, take } from "../complete";
 import { FakeSession } from "../fake";
-import { actOf, find } from "../find";
+import { find } from "../find";
 import { linkOf } from "../links";
 import { Mark } from "../mark";
 import { Pane } from "../pane";
@@ -59,6 +59,7 @@ test("typed letters find a conversation as in the terminal", () => {
       is_muted: false,
       is_active: false,
       has_draft: false,
+      is_new: false,
       is_private: false,
     },
   });
@@ -69,15 +70,18 @@ test("typed letters find a conversation as in the terminal", () => {
     entry("mess-deck"),
     entry("Radek", 0, 0, "person"),
   ];
+  const directory = ["deck", "depot"].map((name) => ({ id: name, name, topic: "", members: 1 }));
   const found = (typed: string) =>
-    find(typed, list).map((one) =>
-      "entry" in one ? one.entry.name : "room" in one ? `#${one.room}` : `@${one.person}`,
-    );
-  expect(found("")).toEqual(["galley", "engine-room", "deck", "mess-deck", "Radek"]);
-  expect(found("de")).toEqual(["deck", "mess-deck", "Radek", "#de", "@de"]);
-  expect(found("egrm")).toEqual(["engine-room", "#egrm", "@egrm"]);
-  expect(found("@bo")).toEqual(["@bo"]);
-  expect(actOf(find("@bo", list)[0] ?? { room: "" })).toEqual({ open_by_name: "@bo" });
+    find(typed, list, directory).map((one) => {
+      if ("entry" in one) return one.entry.name;
+      if ("join" in one) return `join ${one.join.name}`;
+      return "create" in one ? `create ${one.create}` : `@${one.person}`;
+    });
+  expect(found("")).toEqual(["galley", "engine-room", "deck", "mess-deck", "Radek", "join depot"]);
+  expect(found("de")).toEqual(["deck", "join depot", "mess-deck", "Radek", "@de", "create de"]);
+  expect(found("egrm")).toEqual(["engine-room", "@egrm", "create egrm"]);
+  expect(found("#depot")).toEqual(["join depot"]);
+  expect(found("@dep")).toEqual(["@dep"]);
 });
 
 test("a link names a person by the account, and a room may have any name", () => {

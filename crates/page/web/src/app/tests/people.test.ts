@@ -93,6 +93,7 @@ test("among all people, too, the owner frees the names of guests who are away, a
 test("a private group is made of those who are clicked and those who are typed", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: "Browse or create" }).click();
+  await page.getByRole("button", { name: "start a private group" }).click();
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
   await page.getByLabel("Others, by name").fill("ann, @bob");
   await page.keyboard.press("Enter");

@@ -1,9 +1,44 @@
 // Finding, joining and creating rooms, and moving between them.
 
 import { expect, test } from "vitest";
-import { drawn, heading, hear, log, PHONE, site } from "./kit";
+import { acts, drawn, heading, hear, log, PHONE, site } from "./kit";
 
 const chatty = await site();
+
+test("Browse or create lists rooms, searches names and topics, and joins with one click", async () => {
+  const page = await chatty.open();
+  await page.getByRole("button", { name: "Browse or create" }).click();
+  await page.getByRole("button", { name: "Open deck" }).waitFor();
+  await page.getByLabel("Search rooms").fill("BISCUITS");
+  const rows = page.getByRole("dialog").getByRole("listitem");
+  expect(await rows.allTextContents()).toEqual(["tea-time1 memberBiscuits at fourJoin"]);
+  await page.getByRole("button", { name: "Join tea-time" }).click();
+  await drawn(page);
+  expect([await heading(page), await page.locator("dialog").count()]).toEqual(["tea-time", 0]);
+});
+
+test("a private room is created by name, and a refusal keeps the form as it is", async () => {
+  const page = await chatty.open("/", PHONE);
+  await page.getByRole("button", { name: "Rooms and people" }).tap();
+  await page.getByRole("button", { name: "Browse or create" }).tap();
+  await page.getByRole("radio", { name: "Private" }).check();
+  await page.getByLabel("Room name").fill("cargo");
+  await page.getByRole("button", { name: "Create room" }).tap();
+  await page.getByRole("alert").getByText("The name cargo is taken.").waitFor();
+  await page.getByLabel("Room name").fill("plans");
+  await page.getByRole("button", { name: "Create room" }).tap();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+  expect(await acts(page)).toContainEqual({ account: { create_room: { name: "plans", is_private: true } } });
+});
+
+test("Ctrl-K only proposes an unknown name for a new room", async () => {
+  const page = await chatty.open();
+  await page.keyboard.press("Control+k");
+  await page.keyboard.type("#zeb");
+  await page.keyboard.press("Enter");
+  expect(await page.getByLabel("Room name").inputValue()).toBe("zeb");
+  expect(JSON.stringify(await acts(page))).not.toContain("zeb");
+});
 
 test("on a phone the list's button shows unread messages and new rooms", async () => {
   const page = await chatty.open("/", PHONE);
@@ -18,6 +53,11 @@ test("on a phone the list's button shows unread messages and new rooms", async (
     window.ship.changed();
   });
   expect(await badge()).toEqual(["Rooms and people", false]);
+  await page.evaluate(() => {
+    window.ship.added = ["watch-plan"];
+    window.ship.changed();
+  });
+  expect(await badge()).toEqual(["Rooms and people, a new room", true]);
   await hear(page, "soup!", { room: "room-engine-room" });
   expect(await badge()).toEqual(["Rooms and people, unread messages", true]);
 });

@@ -1,0 +1,40 @@
+//! The room directory: the rooms that the user can see, joined or not.
+
+use chatty_core::id::RoomId;
+use chatty_core::session::RoomInfo;
+use serde::Serialize;
+
+use super::RequestStatus;
+
+/// The result of [`AccountAction::LoadDirectory`](super::AccountAction::LoadDirectory).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct Directory {
+    /// The rooms, sorted by name. The previous list stays while a new one loads.
+    pub rooms: Vec<DirectoryRoom>,
+    /// The status of the latest load.
+    pub status: RequestStatus,
+}
+
+/// A room in the [`Directory`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct DirectoryRoom {
+    /// The room's id.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub id: RoomId,
+    /// Its name.
+    pub name: String,
+    /// Its topic; empty if it has none, or if the room is private and the user isn't a member.
+    pub topic: String,
+    /// The number of members and current readers; 0 if the room is private and the user isn't a member.
+    pub members: u32,
+}
+
+impl From<RoomInfo> for DirectoryRoom {
+    fn from(RoomInfo { id, name, topic, participants, .. }: RoomInfo) -> Self {
+        Self { id, name, topic, members: participants }
+    }
+}
