@@ -192,6 +192,13 @@ impl Rooms {
         claims.find(|account| Some(*account) != holder && suffix(*account) == end)
     }
 
+    /// Whether any nick, not counting its suffix, starts with this text.
+    pub(super) fn has_nick_prefix(&self, prefix: &str) -> bool {
+        let prefix = fold(prefix);
+        let mut from = self.names.claims.range(prefix.clone()..);
+        from.next().is_some_and(|(nick, _)| nick.starts_with(&prefix))
+    }
+
     /// Whether nobody else has a name. A registered one is its holder's while he is away, also while he goes
     /// by another.
     pub(super) fn is_free_for(&self, account: AccountId, nick: &str) -> bool {

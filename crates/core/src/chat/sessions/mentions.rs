@@ -1,10 +1,14 @@
-//! Whom a text names: `@bob` anywhere in it, or `bob:` and `bob,` at its beginning.
+//! Whom a text mentions: `@bob` anywhere in it, `bob:` and `bob,` at its beginning, or `bob` as a whole word outside
+//! code and links.
 //!
 //! It is decided once, by the server that takes the message, and written with it as accounts: names change
 //! hands, and who was meant does not.
 
+use crate::chat::rooms::Rooms;
 use crate::types::event::MENTIONS_MAX;
 use crate::types::id::AccountId;
+use crate::types::manner::Manner;
+use crate::types::text::{Callers, Span, spans};
 use crate::types::visible::is_invisible;
 use crate::wire::session::NICK_CHARS_MAX;
 
@@ -12,9 +16,69 @@ use crate::wire::session::NICK_CHARS_MAX;
 const NAME_CHARS_MAX: usize = NICK_CHARS_MAX + 7;
 /// The most names looked up for one text. A text with more is no conversation.
 const LOOKED_UP_MAX: usize = 128;
+/// The most lookups for names without an `@` in one text, which bounds the work that a long message causes.
+const WORD_LOOKUPS_MAX: usize = 5000;
 
-/// The accounts that a text names, in its order; `who` tells whose a name is, if he can be meant.
-pub(super) fn named(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
+/// The eligible users that a text mentions, up to [`MENTIONS_MAX`]. Explicit mentions come first.
+pub(super) fn mentions(
+    text: &str,
+    rooms: &Rooms,
+    is_eligible: impl Fn(&AccountId) -> bool,
+) -> Vec<AccountId> {
+    let who = |name: &str| rooms.account(name).filter(&is_eligible);
+    let mut found = named(text, who);
+    // `/me` does not mention a user called "me".
+    let (_, text) = Manner::of(text);
+    let names = candidates(text, |name| who(name).is_some(), |start| rooms.has_nick_prefix(start));
+    if names.is_empty() {
+        return found;
+    }
+    // The code that highlights names in clients decides which of them count, so that the two agree.
+    for span in spans(text, &Callers::new("", [], names)) {
+        if let Span::Name(name) = span
+            && let Some(account) = who(name.trim_start_matches('@'))
+            && found.len() < MENTIONS_MAX
+            && !found.contains(&account)
+        {
+            found.push(account);
+        }
+    }
+    found
+}
+
+/// The names that occur in a text. Not all of them need be whole words.
+fn candidates(
+    text: &str,
+    is_name: impl Fn(&str) -> bool,
+    is_prefix: impl Fn(&str) -> bool,
+) -> Vec<&str> {
+    let is_letter = |c: char| c.is_ascii_alphanumeric();
+    let is_boundary =
+        |at: usize| !(text[..at].ends_with(is_letter) && text[at..].starts_with(is_letter));
+    let (mut found, mut lookups) = (Vec::new(), 0);
+    for (start, _) in text.char_indices().filter(|(start, _)| is_boundary(*start)) {
+        let word = name_in(&text[start..]);
+        let ends = word.char_indices().map(|(at, c)| at + c.len_utf8());
+        for end in ends.filter(|end| is_boundary(start + end)) {
+            if lookups == WORD_LOOKUPS_MAX {
+                return found;
+            }
+            lookups += 1;
+            let name = &word[..end];
+            if is_name(name) {
+                found.push(name);
+            }
+            let without_suffix = name.split_once('~').map_or(name, |(nick, _)| nick);
+            if end < word.len() && !is_prefix(without_suffix) {
+                break;
+            }
+        }
+    }
+    found
+}
+
+/// The accounts that a text mentions explicitly, in its order; `who` looks up a name.
+fn named(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
     let mut found = Vec::new();
     let mut left = LOOKED_UP_MAX;
     // Names may have any sign in them, so the longest that is somebody's is the one.
@@ -111,6 +175,18 @@ mod tests {
             [vec![4], vec![5], vec![0, 1]]
         );
         assert_eq!([of("@:o"), of(":o: hm"), of("@ann\u{200b}x")], [vec![6], vec![6], vec![0]]);
+    }
+
+    #[test]
+    fn names_with_punctuation_or_a_suffix_are_candidates_within_a_bounded_search() {
+        let nicks = ["bob", "a.b", "Zoë"];
+        let is_name = |name: &str| nicks.contains(&name) || name == "bob~k3v9xq";
+        let is_prefix = |start: &str| nicks.iter().any(|nick| nick.starts_with(start));
+        let found = candidates("hi a.b, Zoë and bob~k3v9xq! kabob", is_name, is_prefix);
+        assert_eq!(found, ["a.b", "Zoë", "bob", "bob~k3v9xq"]);
+        let after =
+            |words| candidates(&format!("{}bob", "x ".repeat(words)), is_name, is_prefix).len();
+        assert_eq!([WORD_LOOKUPS_MAX - 1, WORD_LOOKUPS_MAX].map(after), [1, 0]);
     }
 
     #[test]

@@ -9,7 +9,7 @@ use std::hash::{DefaultHasher, Hasher as _};
 use std::time::Duration;
 
 use super::asks::Asks;
-use super::mentions::named;
+use super::mentions::mentions;
 use super::rate::NEW_CONVERSATION;
 use super::reads::Reading;
 use super::recent::{Known, Recall};
@@ -260,7 +260,7 @@ impl Chat {
     fn mentioned(&self, room: RoomId, writer: AccountId, body: &Body) -> Vec<AccountId> {
         let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
         let is_called = |who: &AccountId| *who != writer && self.takes_part(room, *who);
-        named(text, |name| self.rooms.account(name).filter(is_called))
+        mentions(text, &self.rooms, is_called)
     }
 
     /// Whether this session may begin a conversation. The total counts only those on the disk, so a few more may pass

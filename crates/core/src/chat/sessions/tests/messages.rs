@@ -452,3 +452,28 @@ fn a_line_calls_those_who_are_in_its_room_and_not_who_wrote_it() {
     let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
     assert_eq!(line.besides().mentions, [of_bob.account]);
 }
+
+#[test]
+fn a_name_as_a_whole_word_mentions_its_user() {
+    let (mut world, ann) = linked();
+    let [sal, wang, _] = ["sal", "王芳", "me"].map(|nick| {
+        let (id, welcome) = world.guest(nick);
+        world.open(id, "lobby", Mode::Watch);
+        welcome.account
+    });
+    let cases: [(&str, &[_]); 8] = [
+        ("thanks sal", &[sal]),
+        ("Sal you there?", &[sal]),
+        ("is that (sal's) cup, @sal?", &[sal]),
+        ("你好王芳在吗 sal", &[wang, sal]),
+        ("sal, see @王芳", &[sal, wang]),
+        ("salad, universal, sal-ammoniac, sal@example.org", &[]),
+        ("`sal` https://example.org/sal", &[]),
+        ("/me waves", &[]),
+    ];
+    for (mid, (text, expected)) in (1..).zip(cases) {
+        world.say(ann, room("lobby"), mid, text);
+        let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
+        assert_eq!(line.besides().mentions, expected, "{text}");
+    }
+}
