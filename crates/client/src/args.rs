@@ -225,7 +225,9 @@ pub enum Command {
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Set how long a room's messages are kept; older ones are erased on every server. For ops.
+    /// Set how long a room's messages are kept; older ones can no longer be read. For ops.
+    ///
+    /// This is not secure erasure: their text can stay in the servers' database files and in backups.
     Keep {
         /// The room's name.
         #[arg(value_parser = room_name)]
