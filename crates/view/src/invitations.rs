@@ -75,10 +75,10 @@ impl View {
         match parse(arguments) {
             Ok(None) => self.ask_feature(conv, Asked::Invitations, &ListInvitations {}),
             Ok(Some(which)) => {
-                self.ask_feature(conv, Asked::Done(which.confirmation().into()), &which)
+                self.ask_feature(conv, Asked::Done(which.confirmation().into()), &which);
             }
-            Err(why) => return self.tell(conv, EntryKind::Error, why),
-        };
+            Err(why) => self.tell(conv, EntryKind::Error, why),
+        }
     }
 
     /// Shows the list that `/invitations` asked for.
