@@ -13,6 +13,8 @@ use serde_json::Value;
 mod invitations;
 #[path = "browser/rooms.rs"]
 mod rooms;
+#[path = "browser/composer.rs"]
+mod composer;
 #[path = "browser/slow.rs"]
 mod slow;
 

@@ -236,6 +236,10 @@ fn command(after: &str) -> Option<Said> {
         return None;
     }
     let why = unknown(typed);
+    if is_irc_login(typed) {
+        // Don't suggest a way to send a password.
+        return Some(Said::Wrong(why));
+    }
     Some(Said::Wrong(format!("{why} To say it, begin with two slashes: //{}", short(typed))))
 }
 

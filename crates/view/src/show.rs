@@ -127,6 +127,7 @@ impl View {
             has_unread_above: has_new_above,
             members: c.crowd.clone(),
             draft: self.draft().to_owned(),
+            draft_has_password: crate::grammar::password_at(self.draft()).is_some(),
             read_only_reason: self.awaits().or_else(|| self.silence(conv)),
             is_draft_pending: self.awaits().is_some(),
         })

@@ -81,6 +81,8 @@ has_unread_above: boolean,
 members: MemberList,
 /** The composer's text. */
 draft: string,
+/** Whether the draft may contain a password. If so, mask it and keep it out of any history. */
+draft_has_password: boolean,
 /** Why the user can't send messages now, if they can't. */
 read_only_reason: string | null,
 /** Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation. */

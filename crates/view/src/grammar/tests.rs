@@ -165,6 +165,7 @@ fn a_password_is_found_behind_every_word_that_takes_one() {
     }
     let told = "there is no /nickserv: /login NAME PASS brings you to your account.";
     assert_eq!(wrong("/msg nickserv identify correct"), told);
+    assert_eq!(wrong("/nickserv identify correct"), told);
     assert_eq!(["/password", "/msg ns hello", "/logout laptop"].map(password_at), [None; 3]);
 }
 

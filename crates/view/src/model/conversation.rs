@@ -83,6 +83,8 @@ pub struct ActiveConversation {
     pub members: MemberList,
     /// The composer's text.
     pub draft: String,
+    /// Whether the draft may contain a password. If so, mask it and keep it out of any history.
+    pub draft_has_password: bool,
     /// Why the user can't send messages now, if they can't.
     pub read_only_reason: Option<String>,
     /// Whether the draft is waiting for a user lookup or a login, and so does not belong to this conversation.

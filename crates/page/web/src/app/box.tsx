@@ -62,7 +62,15 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     this.#told = text;
     this.#toldAt = performance.now();
     this.props.talk.act({ set_draft: text });
+    // Only a command can have a password, so most keystrokes need no snapshot.
+    this.#mask(text.includes("/") ? this.props.talk.show({ count: 0, last: null }).active : null);
   };
+
+  /** Shows the text as dots if it may contain a password. This can't wait for the next render. */
+  #mask(active: ActiveConversation | null) {
+    const area = this.#area.current;
+    if (area) area.spellcheck = !area.classList.toggle("secret", active?.draft_has_password ?? false);
+  }
 
   override componentDidMount() {
     this.props.handle.current = this;
@@ -84,7 +92,9 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   }
 
   /** Puts the draft of the session into the box. */
-  #take({ draft }: ActiveConversation) {
+  #take(active: ActiveConversation) {
+    const { draft } = active;
+    this.#mask(active);
     const area = this.#area.current;
     clearTimeout(this.#wait);
     this.#wait = undefined;
@@ -259,7 +269,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     const front = now();
     if (front) this.#take(front);
     // A text that was not understood is still in the box. It may be a password, so it is not remembered.
-    if (this.#told !== said) this.#said.add(said);
+    if (this.#told !== said && !before?.draft_has_password) this.#said.add(said);
     this.setState({ offer: null });
     onSaid();
   };

@@ -391,6 +391,7 @@ function showFront(place: Place, look: Viewport, rank: Role): ActiveConversation
     is_private: place.isClosed,
     role: "room" in conv ? rank : null,
     read_only_reason: silence,
+    draft_has_password: false,
     is_draft_pending: false,
     rules: [place.isClosed ? "invited" : "open", "listed", "all"],
   };
