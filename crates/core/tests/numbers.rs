@@ -70,6 +70,7 @@ const ASKED: Numbers = &[
     ("reset::MakeResetLink", 40),
     ("reset::ResetPassword", 41),
     ("check_name::CheckName", 42),
+    ("quiet::GetReadOnly", 43),
 ];
 
 /// What is told.
@@ -91,6 +92,7 @@ const TOLD: Numbers = &[
     ("reset::ResetLink", 20),
     ("reset::PasswordResets", 21),
     ("removed::Removed", 27),
+    ("quiet::ReadOnlyStatus", 28),
 ];
 
 /// What is kept on disks.

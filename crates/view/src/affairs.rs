@@ -12,6 +12,7 @@ use chatty_core::chat::features::free::FreeName;
 use chatty_core::chat::features::invite::{ListInvitations, RevokeInvitations};
 use chatty_core::chat::features::login::Login;
 use chatty_core::chat::features::password::ChangePassword;
+use chatty_core::chat::features::quiet::{self, GetReadOnly};
 use chatty_core::chat::features::register::Register;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::chat::features::{Feature, Tell as _};
@@ -21,7 +22,8 @@ use chatty_core::session::Fact;
 
 use crate::asked::Asked;
 use crate::model::{
-    AccountAction, AccountState, ConversationId, RequestStatus, RoomSummary, UserSummary,
+    AccountAction, AccountState, ConversationId, ReadOnlyStatus, RequestStatus, RoomSummary,
+    UserSummary,
 };
 pub use crate::released::Affair;
 use crate::view::View;
@@ -100,6 +102,10 @@ impl View {
                 self.settle_by(&Appoint { room, account, rank: Rank::Op }, Then::Rooms);
             }
             AccountAction::CreateRoom { name, is_private } => self.create_room(&name, is_private),
+            AccountAction::LoadReadOnly { room, account } => {
+                self.affairs.read_only = None;
+                self.ask_feature(NOWHERE, Asked::Look, &GetReadOnly { room, account });
+            }
             AccountAction::LoadDirectory => self.load_directory(),
             AccountAction::LoadAccount => self.look_at(Then::Account),
             AccountAction::LoadUsers => self.look_at(Then::People),
@@ -149,6 +155,9 @@ impl View {
         }
         if let Some(DevicesAre { devices }) = DevicesAre::read(fact) {
             affairs.devices = devices.into_iter().map(Into::into).collect();
+        } else if let Some(status) = quiet::ReadOnlyStatus::read(fact) {
+            let quiet::ReadOnlyStatus { room, account, is_read_only } = status;
+            affairs.read_only = Some(ReadOnlyStatus { room, account, is_read_only });
         } else if let Some(PeopleOfClusterAre { people, rooms }) = PeopleOfClusterAre::read(fact) {
             let people: Vec<UserSummary> = people.into_iter().map(Into::into).collect();
             let rooms: Vec<RoomSummary> = rooms.into_iter().map(Into::into).collect();

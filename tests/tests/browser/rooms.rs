@@ -41,3 +41,25 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed_for_others() {
     bob.clicks("crew private New");
     bob.shows("▏Say something in crew\n");
 }
+
+#[test]
+fn a_moderator_is_offered_either_read_only_or_posting_again() {
+    let Some(browser) = Browser::start() else { return };
+    let cluster = TestCluster::up(1);
+    let ann = browser.open("ann", &cluster.page("s1"));
+    ann.comes_in("ann");
+    ann.says("/new deck");
+    ann.shows("▏Say something in deck\n");
+    let bob = browser.open("bob", &format!("{}/#deck", cluster.page("s1")));
+    bob.comes_in("bob");
+    for (offer, composer) in [
+        ("Make read-only", "▏you can only read"),
+        ("Allow posting again", "▏Say something in deck"),
+    ] {
+        ann.clicks("bob");
+        ann.shows("Moderate");
+        ann.runs("document.querySelector('dialog summary').click()");
+        ann.clicks(offer);
+        bob.shows(composer);
+    }
+}

@@ -17,7 +17,12 @@ export type AccountAction = { "register": [string, string] }
 /** The name as typed. Surrounding spaces and a leading `#` are ignored. */
 name: string,
 /** Whether only invited people can find and read it. */
-is_private: boolean, } } | "load_directory" | "load_account" | "load_users" | "load_rooms";
+is_private: boolean, } }
+  | { "load_read_only": {
+/** The room. */
+room: string,
+/** The member. */
+account: string, } } | "load_directory" | "load_account" | "load_users" | "load_rooms";
 
 export type AccountState = {
 /** The status of the latest request. */
@@ -38,6 +43,8 @@ users: Array<UserSummary>,
 rooms: Array<RoomSummary>,
 /** The rooms that the user can see. */
 directory: Directory,
+/** The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived. */
+read_only: ReadOnlyStatus | null,
 };
 
 export type Action = { "set_draft": string } | "submit" | "submit_confirmed"
@@ -237,6 +244,15 @@ reason: string, } }
   | { "offline": {
 /** Since when, in unix milliseconds; 0 if unknown. */
 since_ms: number, } };
+
+export type ReadOnlyStatus = {
+/** The room. */
+room: string,
+/** The member. */
+account: string,
+/** Whether they are read-only. */
+is_read_only: boolean,
+};
 
 export type RequestStatus = "idle" | "pending" | "done"
   | { "failed": string };

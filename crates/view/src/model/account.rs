@@ -57,6 +57,15 @@ pub enum AccountAction {
         /// Whether only invited people can find and read it.
         is_private: bool,
     },
+    /// Loads [`AccountState::read_only`] for a member of a room. Only its moderators get an answer.
+    LoadReadOnly {
+        /// The room.
+        #[cfg_attr(feature = "ts", ts(type = "string"))]
+        room: RoomId,
+        /// The member.
+        #[cfg_attr(feature = "ts", ts(type = "string"))]
+        account: AccountId,
+    },
     /// Loads [`AccountState::directory`].
     LoadDirectory,
     /// Loads [`AccountState::devices`] and [`AccountState::is_owner`].
@@ -97,6 +106,8 @@ pub struct AccountState {
     pub rooms: Vec<RoomSummary>,
     /// The rooms that the user can see.
     pub directory: Directory,
+    /// The answer to the latest [`AccountAction::LoadReadOnly`], once it has arrived.
+    pub read_only: Option<ReadOnlyStatus>,
     /// The `/password` dialogue in progress.
     #[serde(skip)]
     pub(crate) begun: Begun,
@@ -175,6 +186,21 @@ pub struct RoomSummary {
     pub members: u32,
     /// The number of moderators. If there is none, the owner can appoint one.
     pub moderators: u32,
+}
+
+/// Whether a moderator has made a member of a room read-only.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ReadOnlyStatus {
+    /// The room.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub room: RoomId,
+    /// The member.
+    #[cfg_attr(feature = "ts", ts(type = "string"))]
+    pub account: AccountId,
+    /// Whether they are read-only.
+    pub is_read_only: bool,
 }
 
 impl From<Device> for DeviceSummary {

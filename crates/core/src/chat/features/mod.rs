@@ -194,6 +194,7 @@ features! {
     40 => reset::MakeResetLink,
     41 => reset::ResetPassword,
     42 => check_name::CheckName,
+    43 => quiet::GetReadOnly,
 }
 
 macro_rules! told {
@@ -224,6 +225,7 @@ told! {
     20 => reset::ResetLink,
     21 => reset::PasswordResets,
     27 => removed::Removed,
+    28 => quiet::ReadOnlyStatus,
 }
 
 macro_rules! kept {

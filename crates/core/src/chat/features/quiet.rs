@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::kept::QUIET;
 use super::settings::Switch;
 use super::whom::Whom;
-use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
+use super::{After, Ask, Effect, Feature, Refusal, Tell, Text, Turn, cost};
 use crate::chat::access::{Deed, is_founder};
 use crate::chat::rooms::Rooms;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
-use crate::wire::session::Why;
+use crate::wire::session::{Item, Why};
 
 /// The number of its changes; each is about an account.
 pub(crate) const KEPT: u16 = QUIET;
@@ -27,6 +27,47 @@ pub struct Quiet {
     pub whom: Whom,
     /// On: he reads only.
     pub to: Switch,
+}
+
+/// Asks whether someone is read-only in a room. For those who can change that. Answered by [`ReadOnlyStatus`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GetReadOnly {
+    /// The room.
+    pub room: RoomId,
+    /// The user in question.
+    pub account: AccountId,
+}
+
+/// The answer to [`GetReadOnly`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ReadOnlyStatus {
+    /// The room.
+    pub room: RoomId,
+    /// The user in question.
+    pub account: AccountId,
+    /// Whether a moderator has made them read-only.
+    pub is_read_only: bool,
+}
+
+impl Tell for ReadOnlyStatus {}
+
+impl Feature for GetReadOnly {
+    const EFFECT: Effect = Effect::Reads;
+}
+
+impl Ask for GetReadOnly {
+    fn cost(&self) -> u64 {
+        cost::LOOK
+    }
+
+    fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
+        let Self { room, account } = *self;
+        turn.may(room, Deed::Quiet)?;
+        let is_read_only = is_quiet(turn.rooms(), room, account);
+        turn.answer(Item::Fact(ReadOnlyStatus { room, account, is_read_only }.fact()));
+        turn.done();
+        Ok(())
+    }
 }
 
 /// Whether somebody may read there, and not write.

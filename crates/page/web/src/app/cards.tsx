@@ -84,14 +84,19 @@ interface ModerationProps extends Pick<PersonProps, "talk" | "room"> {
 }
 
 /** What a moderator can do about a member of the room. */
-function Moderation({ person: { nick, role }, does }: ModerationProps) {
+function Moderation({ talk, room, person: { account, nick, role }, does }: ModerationProps) {
+  useEffect(() => talk.act({ account: { load_read_only: { room, account } } }), [talk, room, account]);
+  const known = talk.affairs().read_only;
   return (
     <More name="Moderate">
       <button onClick={does(role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
         {role === "moderator" ? "Remove moderator role" : "Make moderator"}
       </button>
-      <button onClick={does(`/quiet ${nick}`)}>Make read-only</button>
-      <button onClick={does(`/unquiet ${nick}`)}>Allow posting again</button>
+      {known?.room === room && known.account === account && (
+        <button onClick={does(known.is_read_only ? `/unquiet ${nick}` : `/quiet ${nick}`)}>
+          {known.is_read_only ? "Allow posting again" : "Make read-only"}
+        </button>
+      )}
       <hr />
       <ConfirmButton
         title={`Remove ${nick} from this room?`}

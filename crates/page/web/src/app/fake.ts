@@ -59,6 +59,8 @@ export class FakeSession implements Talk {
   rank: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
   guests = true;
+  /** The accounts that can't post. */
+  readOnly = ["account-radio"];
   /** The names of rooms that the user was just added to. */
   added: string[] = [];
   #affairs: AccountState = {
@@ -71,6 +73,7 @@ export class FakeSession implements Talk {
     users: [],
     rooms: [],
     directory: { rooms: [], status: "idle" },
+    read_only: null,
   };
   #places = ship();
   #front = this.#places[0];
@@ -292,6 +295,11 @@ export class FakeSession implements Talk {
     const affairs = this.#affairs;
     if (affair === "load_directory") affairs.directory = { rooms: directory(), status: "done" };
     if (typeof affair === "string") return;
+    if ("load_read_only" in affair) {
+      const { room, account } = affair.load_read_only;
+      affairs.read_only = { room, account, is_read_only: this.readOnly.includes(account) };
+      return;
+    }
     affairs.status = "pending";
     setTimeout(() => {
       if ("register" in affair) {

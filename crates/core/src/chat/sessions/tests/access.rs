@@ -9,7 +9,7 @@ use crate::chat::features::group::Group;
 use crate::chat::features::hand_over::HandOver;
 use crate::chat::features::let_in::LetIn;
 use crate::chat::features::mine::{Follow, Mine, With};
-use crate::chat::features::quiet::Quiet;
+use crate::chat::features::quiet::{GetReadOnly, Quiet, ReadOnlyStatus};
 use crate::chat::features::settings::{Set, Setting, Switch};
 use crate::chat::features::whom::Whom;
 use crate::chat::features::{Feature, Kick, Open, Role, Tell, Topic, TopicLine, register};
@@ -226,6 +226,24 @@ fn whoever_is_quiet_reads_and_does_not_write() {
     assert_eq!(world.heard(bob), ["ann: hello"]);
     assert_eq!(does(&mut world, ann, &quiet(Switch::Off)), "done");
     assert_eq!(says(&mut world, bob, 3), "replicated on 1");
+}
+
+#[test]
+fn only_moderators_can_ask_who_is_read_only() {
+    let (mut world, [ann, bob, _]) = people();
+    let (_, cid) = world.guest("cid");
+    let question = GetReadOnly { room: tea(), account: cid.account };
+    for to in [Switch::On, Switch::Off] {
+        assert_eq!(does(&mut world, ann, &Quiet { room: tea(), whom: whom("cid"), to }), "done");
+        let request = world.request();
+        world.ask(ann, asked(request.0, &question));
+        let status = world.take(ann).iter().find_map(|item| match &**item {
+            Item::Fact(fact) => ReadOnlyStatus::read(fact),
+            _ => None,
+        });
+        assert_eq!(status.map(|status| status.is_read_only), Some(to == Switch::On));
+    }
+    assert!(does(&mut world, bob, &question).starts_with("Forbidden"));
 }
 
 #[test]

@@ -31,7 +31,7 @@ fn whoever_asks_pays_for_a_look_a_page_or_each_change() {
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
     ];
     let expected = [
-        (1, BTreeSet::from([26, 27, 33, 102])),
+        (1, BTreeSet::from([26, 27, 33, 43, 102])),
         (5, BTreeSet::from([109])),
         (10, BTreeSet::from([2, 3, 4, 14, 16, 24, 29, 30, 42, 105, 106, 108])),
         (20, BTreeSet::from(changes)),

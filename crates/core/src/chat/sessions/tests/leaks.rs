@@ -24,7 +24,7 @@ use crate::chat::features::owner::Own;
 use crate::chat::features::password::ChangePassword;
 use crate::chat::features::people::Watch;
 use crate::chat::features::pins::{Pin, Pins, Place};
-use crate::chat::features::quiet::Quiet;
+use crate::chat::features::quiet::{GetReadOnly, Quiet};
 use crate::chat::features::register::Register;
 use crate::chat::features::reset::{MakeResetLink, ResetPassword};
 use crate::chat::features::settings::{Set, Setting, Switch};
@@ -91,6 +91,7 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
         asked(n, &Set { what: Setting::Muted(room), to: Switch::On }),
         asked(n, &Ban { room, whom: whom(), sentence: banned }),
         asked(n, &Quiet { room, whom: whom(), to: Switch::On }),
+        asked(n, &GetReadOnly { room, account: eve.account }),
         asked(n, &SetRoom { room, door: None, listing: hidden, writers: None }),
         asked(n, &HandOver { room, to: whom() }),
         asked(n, &LetIn { room, whom: Whom::Account(eve.account) }),

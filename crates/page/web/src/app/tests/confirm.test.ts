@@ -41,3 +41,18 @@ test("an unsent message is discarded only after a confirmation", async () => {
   await page.getByRole("alertdialog").getByRole("button", { name: "Discard" }).click();
   await message.waitFor({ state: "detached" });
 });
+
+test("a moderator is offered either read-only or posting, whichever would be a change", async () => {
+  const page = await chatty.open("/?scene=owner");
+  for (const [nick, offer, command] of [
+    ["cook", "Make read-only", "/quiet cook"],
+    ["radio", "Allow posting again", "/unquiet radio"],
+  ] as const) {
+    await page.getByRole("complementary").getByRole("button", { name: nick }).click();
+    await page.getByText("Moderate").click();
+    const buttons = page.getByRole("button", { name: /read-only|posting/ });
+    await expect.poll(() => buttons.allTextContents()).toEqual([offer]);
+    await buttons.click();
+    expect(await acts(page)).toContainEqual({ run_command: command });
+  }
+});
