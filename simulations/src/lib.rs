@@ -7,6 +7,7 @@
 
 pub mod balance;
 mod checks;
+pub mod clocks;
 pub mod command;
 pub mod disk;
 pub mod faults;

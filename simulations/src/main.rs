@@ -7,7 +7,7 @@ use chatty_core::config::Feeds;
 use chatty_simulations::model::{self, SCOPES, Scope, Size};
 use chatty_simulations::scale::ring;
 use chatty_simulations::world::Failure;
-use chatty_simulations::{caught, losing, scenes, start};
+use chatty_simulations::{caught, clocks, losing, scenes, start};
 use clap::{Parser, Subcommand};
 
 /// chatty's core against a virtual network, disk and clock.
@@ -104,6 +104,8 @@ fn directed(seeds: u64) -> ExitCode {
             ("a winner is lost", caught(|| losing::the_only_winner_is_lost(seed).map(drop))),
             ("behind damage", caught(|| losing::what_is_behind_damage_is_there_again(seed))),
             ("a holder dies", caught(|| start::the_only_holder_dies(seed).map(drop))),
+            ("old clocks", caught(|| clocks::all_boot_with_old_clocks(seed))),
+            ("a clock was ahead", caught(|| clocks::one_clock_was_ahead(seed))),
             ("a ring of feeds", caught(|| ring::opens(seed).map(drop))),
             ("scenes in peace", caught(|| scenes::in_peace(seed))),
         ];

@@ -198,6 +198,104 @@ fn what_a_room_keeps_for_two_days_is_gone_everywhere_on_the_third() {
     drop(all);
 }
 
+/// Starts all three servers with that clock, and waits until they are linked and take messages.
+fn start_all(cluster: &TestCluster, clock: &Clock) -> Vec<Server> {
+    let servers = SERVERS.map(|name| cluster.server(name).begun(&clock.rules()));
+    for name in SERVERS {
+        linked(cluster, name);
+        cluster.wait_state(name, "ready");
+    }
+    servers.into()
+}
+
+const SERVERS: [&str; 3] = ["s1", "s2", "s3"];
+
+/// The offset of a clock that started at the beginning of 1970 a minute ago.
+fn to_1970() -> i64 {
+    60 - (unix_ms() / 1000).cast_signed()
+}
+
+fn texts(cluster: &TestCluster) -> Vec<String> {
+    cluster.one_history(ROOM).iter().map(|message| text(message).to_owned()).collect()
+}
+
+#[test]
+fn servers_that_all_boot_in_1970_take_messages_in_order_and_retention_keeps_them() {
+    let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
+    let ann = cluster.person("ann").on("s1");
+    ann.say(ROOM, "one");
+    ann.ok(&["keep", ROOM, "--days", "30"]);
+    cluster.ok(&["kill", "s1", "s2", "s3"]);
+
+    let clock = clock_off_by(&cluster, to_1970());
+    let _servers = start_all(&cluster, &clock);
+    for name in SERVERS {
+        let receipt = cluster.person("ann").on(name).say(ROOM, name);
+        assert_eq!(receipt["server"], name, "{receipt}");
+        assert_eq!(receipt["level"], "replicated", "{receipt}");
+    }
+    assert_eq!(texts(&cluster), ["one", "s1", "s2", "s3"]);
+    cluster.logs("s1", "the old clock", |line| line.contains("behind the cluster time"));
+
+    // Once a message is erased from a room with a limit of one, retention has run with the right time.
+    clock.is_off_by(0).expect("it is moved");
+    cluster.logs("s1", "the right clock", |line| line.contains("no longer behind"));
+    ann.say(ROOM, "last");
+    ann.say("short", "erased");
+    ann.ok(&["keep", "short", "--messages", "1"]);
+    eventually("retention runs", LONG, || {
+        ann.say("short", "newer");
+        let history = ann.ok(&["history", "short", "--last", "1000"]);
+        let is_erased = history.iter().all(|message| text(message) != "erased");
+        is_erased.then_some(()).ok_or_else(|| format!("{history:?}"))
+    });
+    assert_eq!(texts(&cluster), ["one", "s1", "s2", "s3", "last"]);
+}
+
+#[test]
+fn a_single_server_that_boots_in_1970_takes_messages_and_its_owner_link_works() {
+    let cluster = TestCluster::up(1);
+    let ann = cluster.person("ann").on("s1");
+    ann.say(ROOM, "one");
+    cluster.ok(&["kill", "s1"]);
+    let clock = clock_off_by(&cluster, to_1970());
+    let _server = cluster.server("s1").begun(&clock.rules());
+    cluster.wait_state("s1", "ready");
+    ann.say(ROOM, "two");
+    assert_eq!(texts(&cluster), ["one", "two"]);
+    let link = cluster.operate_on("s1", "owner", &[]).expect("a link");
+    ann.ok(&["own", link.trim()]);
+}
+
+#[test]
+fn after_all_clocks_were_ahead_reset_clock_brings_the_cluster_back() {
+    let cluster = TestCluster::up(3);
+    let ann = cluster.person("ann").on("s1");
+    ann.say(ROOM, "before");
+    cluster.ok(&["down"]);
+    let clock = clock_off_by(&cluster, 10 * DAY);
+    let servers = start_all(&cluster, &clock);
+    ann.say(ROOM, "ahead");
+    drop(servers);
+
+    clock.is_off_by(0).expect("it is moved");
+    let servers = start_all(&cluster, &clock);
+    ann.say(ROOM, "still ahead");
+    cluster.logs("s1", "the way back", |line| line.contains("reset-clock"));
+    cluster.operate_on("s1", "reset-clock", &[]).expect_err("it is running");
+    drop(servers);
+
+    for name in SERVERS {
+        let done = cluster.operate_on(name, "reset-clock", &[]).expect("it is stopped");
+        assert!(done.contains(" s ahead of this machine's clock"), "{done}");
+    }
+    let _servers = start_all(&cluster, &clock);
+    ann.say(ROOM, "back");
+    assert_eq!(texts(&cluster), ["before", "back", "ahead", "still ahead"]);
+    let back = stamp_ms(&cluster.one_history(ROOM)[1]);
+    assert!(unix_ms().abs_diff(back) < 600_000, "{back}");
+}
+
 mod long {
     use super::*;
 

@@ -53,7 +53,7 @@ impl Machines {
             }
             self.types(&format!("echo '=== {heading}'"));
             // A person looks before he goes on.
-            let looks = ["4.", "Stopping", "Certificates", "When", "Restoring"]
+            let looks = ["4.", "Stopping", "Certificates", "When", "Restoring", "Clocks"]
                 .iter()
                 .any(|begin| heading.starts_with(begin));
             for block in code_blocks(section) {

@@ -54,6 +54,8 @@ mod chosen {
         FloorOnStamp = "floor-on-stamp",
         /// Stamps of others are not followed.
         ClockNotMerged = "clock-not-merged",
+        /// A server starts from its wall clock, whatever time its disk has saved.
+        TimeForgotten = "time-forgotten",
         /// If a message has several events, the one that came first is its line, and not the one with the smallest key.
         AliasByArrival = "alias-by-arrival",
         /// A cursor is taken for one place: all that sorts below its newest line counts as seen.

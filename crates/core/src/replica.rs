@@ -4,7 +4,7 @@
 //! The driver's contract: [`Replica::handle`] for what happened, [`Replica::handle_timeout`] when
 //! [`Replica::next_deadline`] is due, [`Replica::flush`] once after the inputs of a tick, then
 //! [`Replica::poll_output`] until it is empty. Nothing is sent, written or delivered but by an
-//! [`Output`].
+//! [`Output`]. The driver passes the machine's clocks; from here on [`Now`] is in cluster time.
 
 #[cfg(any(test, feature = "models"))]
 mod simulated;
@@ -61,13 +61,14 @@ impl Drain {
 impl Replica {
     /// A server's new run, with what its disk holds. `seed` feeds all its randomness.
     pub fn new(config: Config, loaded: &Loaded, seed: u64, now: Now) -> Self {
-        let chat = Chat::new(&config, loaded, now);
-        Self { node: Node::new(config, loaded, SINCE, Rng::new(seed), now), chat }
+        let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
+        let chat = Chat::new(&node.config, loaded, node.time.at(now));
+        Self { node, chat }
     }
 
     /// Takes in what happened.
     pub fn handle(&mut self, now: Now, input: Input) {
-        self.node.tick(now);
+        let now = self.node.tick(now);
         self.forget_cut_off(now);
         let Self { node, chat } = self;
         match input {
@@ -116,17 +117,14 @@ impl Replica {
                 chat.hand_over(node);
                 node.say_goodbye();
             }
-            Input::Certificate(begins_ms, ends_ms) => {
-                node.certificate_ends_ms = Some(ends_ms);
-                node.clock.certified(begins_ms, ends_ms);
-            }
+            Input::Certificate(begins_ms, ends_ms) => node.certified(begins_ms, ends_ms),
         }
         self.node.check_clock(now);
     }
 
     /// Fires what is due.
     pub fn handle_timeout(&mut self, now: Now) {
-        self.node.tick(now);
+        let now = self.node.tick(now);
         for care in self.node.health.due(now) {
             match care {
                 Care::Ping(link) => {
@@ -148,6 +146,7 @@ impl Replica {
 
     /// The end of a tick: what gathered becomes frames, a write, deliveries.
     pub fn flush(&mut self, now: Now) {
+        let now = self.node.time.at(now);
         self.forget_cut_off(now);
         let Self { node, chat } = self;
         while node.look_what_is_settled(now) {
@@ -164,7 +163,7 @@ impl Replica {
         }
         chat.write_marks(node, now);
         chat.send_words(node, &links);
-        node.broadcast.flush(now);
+        node.flush(now);
     }
 
     /// The next thing to do, in order.
@@ -314,7 +313,12 @@ impl Replica {
 
     /// What the holder of a link is shown before using it.
     pub fn preview_link(&self, now: Now, secret: &Secret) -> LinkPreview {
-        LinkPreview::of(&self.chat, &self.node.config, self.node.clock.told_ms(now), secret)
+        LinkPreview::of(&self.chat, &self.node.config, self.time_ms(now), secret)
+    }
+
+    /// The cluster time by which links expire, in unix milliseconds.
+    pub fn time_ms(&self, now: Now) -> u64 {
+        self.node.clock.told_ms(self.node.time.at(now))
     }
 
     /// Makes a password reset link on behalf of this server's operator.
@@ -322,7 +326,7 @@ impl Replica {
     /// # Errors
     /// There is no such account, it is suspended, or this server cannot write now.
     pub fn reset_link(&mut self, now: Now, nick: &str) -> Result<ResetLink, String> {
-        self.node.tick(now);
+        let now = self.node.tick(now);
         operator_link(&mut self.chat, &mut self.node, now, nick).map_err(|(_, reason)| reason)
     }
 

@@ -81,6 +81,8 @@ pub(crate) enum Ask {
     Held(oneshot::Sender<Held>),
     /// What the server can do now.
     State(oneshot::Sender<ServerState>),
+    /// The cluster time, in unix milliseconds.
+    Time(oneshot::Sender<u64>),
     /// Who owns the cluster.
     Owner(oneshot::Sender<Option<String>>),
     /// The address that links for browsers use.

@@ -47,7 +47,15 @@ impl Ownership {
     /// # Errors
     /// See [`NoRandomness`].
     pub(crate) fn link(&self) -> Result<Secret, NoRandomness> {
-        let pass = Pass { made_ms: unix_ms(SystemTime::now()), number: random::bits64()? };
+        self.link_at(unix_ms(SystemTime::now()))
+    }
+
+    /// The same at that cluster time, which a running server's wall clock may be behind.
+    ///
+    /// # Errors
+    /// See [`NoRandomness`].
+    pub(crate) fn link_at(&self, made_ms: u64) -> Result<Secret, NoRandomness> {
+        let pass = Pass { made_ms, number: random::bits64()? };
         let place = self.url.as_deref().unwrap_or_default();
         Ok(link(place, Purpose::Own, &pass.seal(&self.key, self.cluster)))
     }

@@ -62,6 +62,7 @@ impl Traffic {
             Frame::Hello(_)
             | Frame::Ping(_)
             | Frame::Pong(_)
+            | Frame::TimePong(_)
             | Frame::Lagging(_)
             | Frame::Leaving(_)
             | Frame::Load(_)

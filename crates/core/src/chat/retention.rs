@@ -145,7 +145,12 @@ impl Chat {
             }
             let Retention { age_ms, messages } = keep;
             if age_ms > 0 {
-                let floor = node.clock.told_ms(now).saturating_sub(age_ms);
+                let now_ms = node.clock.told_ms(now);
+                let floor = if self.rooms.is_deleted(room) {
+                    now_ms
+                } else {
+                    node.time.expired_upto_ms(now.time, now_ms, age_ms)
+                };
                 // A new floor is not written for every message, but when a good part of the age has passed.
                 self.set_floor(node, now, room, floor, age_ms / 64);
             }

@@ -8,6 +8,8 @@
 //! A server that hears no majority can compare its clock with one thing: its certificate. If the clock is outside the
 //! certificate's time, no other server could rightly link with it. So it takes no writes until a majority says that the
 //! clock is right.
+//!
+//! While a wall clock is behind what is known to have passed, `cluster_time.rs` stands in for it.
 
 use crate::bugs::bug;
 use crate::types::time::{Hlc, Now, Time};
@@ -114,6 +116,14 @@ impl Clock {
         }
         if stamp.ms() <= self.horizon_ms(now) {
             self.last = self.last.max(stamp);
+        }
+    }
+
+    /// Drops stamps that are too far ahead of `ms`. Stamps rise within a log, so this is allowed only before the
+    /// first one of a run.
+    pub fn rewind(&mut self, ms: u64) {
+        if self.last.ms() > ms.saturating_add(self.max_skew_ms) {
+            self.last = Hlc::at_ms(ms);
         }
     }
 

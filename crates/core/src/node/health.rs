@@ -97,17 +97,20 @@ impl Health {
     }
 
     /// The answer to a ping of ours. It tells the peer's clock, unless it took long: then one of the two servers stood
-    /// still in between, and the time in it is old. How old the time in a ping is, nobody knows.
-    pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) {
-        let Some(pulse) = self.links.get_mut(&link) else { return };
+    /// still in between, and the time in it is old. How old the time in a ping is, nobody knows. Returns whether the
+    /// time was fresh.
+    pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
+        let Some(pulse) = self.links.get_mut(&link) else { return false };
         let rtt = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
-        if Duration::from_micros(rtt) <= STALL {
+        let is_fresh = Duration::from_micros(rtt) <= STALL;
+        if is_fresh {
             pulse.clock = Some((pong.clock_ms, now.time));
         }
         pulse.rtt_micros = match pulse.rtt_micros {
             0 => rtt,
             smoothed => (smoothed * 7 + rtt) / 8,
         };
+        is_fresh
     }
 
     /// The kernel says that nothing listens at the other end. So ping at once, and wait only shortly, but for at least

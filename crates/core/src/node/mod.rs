@@ -9,6 +9,7 @@ pub mod clock;
 pub mod health;
 mod anew;
 mod catch_up;
+mod cluster_time;
 mod settle;
 mod start;
 mod version;
@@ -25,11 +26,12 @@ use crate::types::rng::Rng;
 use crate::types::server::{LinkState, ServerAddr, ServerState};
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
-use crate::wire::frame::{Class, Frame, Leaving, Ping};
+use crate::wire::frame::{Class, Frame, Leaving, Ping, TIME_PONGS_FROM, TimePong};
 
 use broadcast::Broadcast;
 use catch_up::CatchUp;
 use clock::{Clock, Fence};
+use cluster_time::{Basis, ClusterTime};
 use health::Health;
 use settle::Settling;
 use start::Start;
@@ -43,6 +45,9 @@ pub(crate) struct Node {
     pub(crate) started: Time,
     pub(crate) rng: Rng,
     pub(crate) clock: Clock,
+    pub(crate) time: ClusterTime,
+    /// Whether the log last said that the wall clock is behind the cluster time.
+    logged_behind: bool,
     pub(crate) broadcast: Broadcast,
     pub(crate) health: Health,
     pub(crate) links: BTreeMap<LinkId, Peer>,
@@ -83,13 +88,17 @@ impl Node {
         now: Now,
     ) -> Self {
         let version = Version::new(loaded, since);
-        let clock =
-            Clock::load(loaded.logs.iter().map(|log| log.hlc), config.timing.max_skew_ms, now);
         let broadcast = Broadcast::new(&config, loaded, rng.bits(), now);
+        let max_skew_ms = config.timing.max_skew_ms;
+        let time = ClusterTime::new(loaded, broadcast.members.voters().count(), max_skew_ms, now);
+        let stamps = loaded.logs.iter().map(|log| log.hlc);
+        let clock = Clock::load(stamps, max_skew_ms, time.now(now.time));
         let start = Start::new(&broadcast.members, now.time);
         Self {
             started: now.time,
             clock,
+            time,
+            logged_behind: false,
             broadcast,
             health: Health::new(config.timing.clone(), now),
             links: BTreeMap::new(),
@@ -109,10 +118,25 @@ impl Node {
         }
     }
 
-    /// Time goes on, and the clock is looked at.
-    pub(crate) fn tick(&mut self, now: Now) {
-        self.health.tick(now);
-        self.check_clock(now);
+    /// Takes in the machine's clocks and checks them. Returns that moment in cluster time.
+    pub(crate) fn tick(&mut self, machine: Now) -> Now {
+        self.health.tick(machine);
+        self.time.tick(machine);
+        self.check_clock(machine);
+        self.time.now(machine.time)
+    }
+
+    /// The end of a tick: sends and writes what has gathered.
+    pub(crate) fn flush(&mut self, now: Now) {
+        self.broadcast.save_time(self.time.to_save(now.time, self.clock.last()));
+        self.broadcast.flush(now);
+    }
+
+    /// This server's certificate is valid between these times, in unix milliseconds.
+    pub(crate) const fn certified(&mut self, begins_ms: u64, ends_ms: u64) {
+        self.certificate_ends_ms = Some(ends_ms);
+        self.clock.certified(begins_ms, ends_ms);
+        self.time.certified(begins_ms);
     }
 
     /// The next thing to do, in order.
@@ -151,6 +175,7 @@ impl Node {
         self.health.link_down(link);
         self.broadcast.link_down(now, link);
         self.settling.link_down(link);
+        self.time.link_down(link);
         self.judge_clock(now);
         self.check_start(now);
         Some(peer)
@@ -176,15 +201,9 @@ impl Node {
     /// What the other server did wrong; the link is of no use.
     pub(crate) fn frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
         match frame {
-            Frame::Ping(ping) => {
-                let clock_ms = self.clock.reading_ms(now);
-                self.send_control(link, Frame::Pong(Ping { clock_ms, ..ping }));
-            }
-            Frame::Pong(pong) => {
-                self.health.pong(now, link, pong);
-                self.tell_health(now, link);
-                self.judge_clock(now);
-            }
+            Frame::Ping(ping) => self.on_ping(now, link, ping),
+            Frame::Pong(pong) => self.on_pong(now, link, pong.into()),
+            Frame::TimePong(answer) => self.on_pong(now, link, answer),
             Frame::Leaving(_) => {
                 let slot = self.links.get(&link).map_or_else(String::new, |p| p.slot.to_string());
                 self.log(Severity::Info, format!("{slot} is about to stop"));
@@ -215,6 +234,24 @@ impl Node {
         let sent_micros = now.time.as_micros();
         let clock_ms = self.clock.reading_ms(now);
         self.send_control(link, Frame::Ping(Ping { sent_micros, clock_ms }));
+    }
+
+    fn on_ping(&mut self, now: Now, link: LinkId, ping: Ping) {
+        let pong = Ping { clock_ms: self.clock.reading_ms(now), ..ping };
+        let is_understood = self.links.get(&link).is_some_and(|peer| peer.minor >= TIME_PONGS_FROM);
+        let answer = self.time.answer(now.time, link, ping, pong).filter(|_| is_understood);
+        self.send_control(link, answer.map_or(Frame::Pong(pong), Frame::TimePong));
+    }
+
+    fn on_pong(&mut self, now: Now, link: LinkId, answer: TimePong) {
+        if self.health.pong(now, link, answer.pong)
+            && let Some(peer) = self.links.get(&link)
+        {
+            let is_voter = self.members().voters().any(|voter| *voter == peer.slot);
+            self.time.report(now.time, link, is_voter, answer);
+        }
+        self.tell_health(now, link);
+        self.judge_clock(now);
     }
 
     /// Looks how far a new run and a server far behind are.
@@ -382,19 +419,61 @@ impl Node {
 
     fn judge_clock(&mut self, now: Now) {
         let members = &self.broadcast.members;
-        let clocks = self.health.clocks(now, |slot| members.voters().any(|voter| voter == slot));
+        let voters = members.voters().count();
+        if let Some(ms) = self.time.agree(now.time, voters)
+            && self.broadcast.next_seq() == 1
+        {
+            self.clock.rewind(ms);
+        }
+        let mut clocks =
+            self.health.clocks(now, |slot| members.voters().any(|voter| voter == slot));
+        if let Some(estimate) = self.time.estimate_ms(now.time) {
+            // Peers that report less are about to adopt it.
+            clocks.iter_mut().for_each(|ms| *ms = estimate.max(*ms));
+        }
+        // Where most wall clocks agree, one that differs is fenced, even if its cluster time is right.
+        let own = match self.time.basis() {
+            Basis::WallClocks => self.time.machine(now.time),
+            Basis::Unconfirmed | Basis::Estimate => self.time.now(now.time),
+        };
         let before = self.clock.fence();
-        self.clock.judge(now, &clocks, members.voters().count());
+        self.clock.judge(own, &clocks, voters);
         self.tell_clock(before);
     }
 
     /// Checks what this server can tell about its clock by itself.
     pub(crate) fn check_clock(&mut self, now: Now) {
+        self.log_lead(now);
         let before = self.clock.fence();
-        let was_set = self.clock.look(now);
+        // A server that has met no majority cannot tell how old its disk is, so its estimate is not held against the
+        // certificate.
+        let own = match self.time.basis() {
+            Basis::Unconfirmed | Basis::WallClocks => self.time.machine(now.time),
+            Basis::Estimate => self.time.now(now.time),
+        };
+        let was_set = self.clock.look(own);
         self.tell_clock(before);
         if was_set {
             self.judge_clock(now);
+        }
+    }
+
+    fn log_lead(&mut self, now: Now) {
+        let seconds = self.time.lead_ms(now.time) / 1000;
+        match (std::mem::replace(&mut self.logged_behind, seconds > 0), seconds > 0) {
+            (false, true) => {
+                let what = format!(
+                    "this server's clock is {seconds} s behind the cluster time, which it uses \
+                     instead. Set the clock. If it is right, and the clocks were ahead before, see \
+                     `chatty-server reset-clock --help`."
+                );
+                self.log(Severity::Warn, what);
+            }
+            (true, false) => {
+                let what = "this server's clock is no longer behind the cluster time";
+                self.log(Severity::Info, what.into());
+            }
+            (false, false) | (true, true) => {}
         }
     }
 
@@ -416,6 +495,10 @@ impl Node {
                             too few servers to check the clock: it takes no writes. Mend the clock \
                             if it is wrong, else renew the certificate.";
                 self.log(Severity::Error, what.into());
+            }
+            Fence::Open if self.logged_behind => {
+                let what = "the servers agree on the cluster time: writes are taken";
+                self.log(Severity::Info, what.into());
             }
             Fence::Open => {
                 self.log(Severity::Info, "the clock is right again: writes are taken".into());

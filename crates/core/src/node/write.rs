@@ -48,6 +48,16 @@ impl Node {
         }
     }
 
+    /// The latest time that a new message's id may carry.
+    ///
+    /// An estimated cluster time lags by the length of the outage, so an id that was made before the outage, or from a
+    /// right clock, may be far ahead of it. Then only the end of the certificate is a limit.
+    pub(crate) fn latest_id_ms(&self, now: Now) -> u64 {
+        let latest = self.clock.told_ms(now).saturating_add(self.config.timing.max_skew_ms);
+        let is_estimate = self.time.lead_ms(now.time) > 0;
+        self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, |ends| ends.max(latest))
+    }
+
     /// Accepts an event: stamped above what its writer has seen, pushed and written at the end of
     /// the tick. The log begins with its boot.
     ///
@@ -120,6 +130,7 @@ impl Node {
         if kind == Change::KIND {
             self.use_change(now, &bytes);
         }
+        self.time.stamping(now.time);
         let event = Event {
             seq: self.broadcast.next_seq(),
             hlc: self.clock.stamp(now, seen),

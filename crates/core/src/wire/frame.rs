@@ -90,6 +90,8 @@ wire! {
         17 => Settle(Settle),
         /// I have it, and this many events of my own.
         18 => Settled(Settled),
+        /// In place of a `Pong` while my time or yours is not that of the wall clock.
+        19 => TimePong(TimePong),
     }
 }
 
@@ -106,6 +108,9 @@ pub const CHANGES_FROM: u16 = 3;
 
 /// From this minor version on a server answers a [`Settle`]. An older one skips it, and is not asked.
 pub const SETTLES_FROM: u16 = 3;
+
+/// From this minor version on a server reads a [`TimePong`]. An older one always gets a plain `Pong`.
+pub const TIME_PONGS_FROM: u16 = 4;
 
 /// Who is speaking, beyond what the certificate says. The connection's driver reads it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -157,8 +162,26 @@ impl Hello {
 pub struct Ping {
     /// The pinger's steady clock, echoed in the answer.
     pub sent_micros: u64,
-    /// The sender's max(wall clock, hybrid clock) in milliseconds: what the clock fence compares.
+    /// The sender's max(cluster time, hybrid clock) in milliseconds: what the clock fence compares.
     pub clock_ms: u64,
+}
+
+/// The answer to a ping, with the clocks from which the sender's cluster time comes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct TimePong {
+    /// The plain answer.
+    pub pong: Ping,
+    /// The sender's wall clock, unix milliseconds.
+    pub wall_ms: u64,
+    /// The time that a majority last agreed on, advanced by the sender's steady clock; 0 if unknown.
+    pub agreed_ms: u64,
+}
+
+impl From<Ping> for TimePong {
+    /// A plain `Pong` reports the sender's wall clock.
+    fn from(pong: Ping) -> Self {
+        Self { pong, wall_ms: pong.clock_ms, agreed_ms: 0 }
+    }
 }
 
 /// Eight bytes over all that the sender holds on disk, contents included: [`Digest::of`].

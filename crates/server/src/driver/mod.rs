@@ -405,6 +405,7 @@ impl Driver {
             Ask::ResetLink(nick, answer) => {
                 drop(answer.send(self.replica.reset_link(self.clock.now(), &nick)));
             }
+            Ask::Time(answer) => drop(answer.send(self.replica.time_ms(self.clock.now()))),
             Ask::Owner(answer) => drop(answer.send(self.replica.owner())),
             Ask::WebAddress(answer) => {
                 drop(answer.send(self.replica.web_address().map(str::to_owned)));

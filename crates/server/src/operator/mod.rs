@@ -131,7 +131,10 @@ async fn send_owner_link(link: &mut Link, door: &Door) -> std::io::Result<()> {
         let what = format!("{owner} owns this cluster until somebody opens the link");
         link.say(&Reply::Progress(what)).await?;
     }
-    let reply = match door.ownership.link() {
+    let Some(now_ms) = ask(&door.doors, Ask::Time).await else {
+        return link.say(&Reply::Error("the server is stopping".into())).await;
+    };
+    let reply = match door.ownership.link_at(now_ms) {
         Ok(made) => {
             let address = ask(&door.doors, Ask::WebAddress).await.flatten();
             if let Some(web) = address.and_then(|address| owner_link::for_browsers(&made, &address))

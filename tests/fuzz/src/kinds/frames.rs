@@ -9,7 +9,8 @@ use chatty_core::session::ServerState;
 use chatty_core::wire::Wire as _;
 use chatty_core::wire::frame::{
     Common, Digest, Events, Frame, Have, Haves, Hello, Lagging, Leaving, Load, Logs, Ping,
-    PresenceUpdate, Push, Range, RolledBack, SERVER_MINOR, Settle, Settled, Want, Word, Words,
+    PresenceUpdate, Push, Range, RolledBack, SERVER_MINOR, Settle, Settled, TimePong, Want, Word,
+    Words,
 };
 
 use super::{
@@ -95,5 +96,6 @@ fn others() -> Vec<Frame> {
         }),
         Frame::Settle(Settle { event }),
         Frame::Settled(Settled { event, own: 2 }),
+        Frame::TimePong(TimePong { pong: ping, wall_ms: 4, agreed_ms: 6 }),
     ]
 }

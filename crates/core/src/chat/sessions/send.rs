@@ -199,8 +199,7 @@ impl Chat {
     ) -> Result<(), No> {
         let request = send.request;
         let refused = |(why, reason): Refusal| refusal(request, why, reason);
-        let horizon = node.clock.told_ms(now).saturating_add(node.config.timing.max_skew_ms);
-        if send.mid.unix_ms() > horizon {
+        if send.mid.unix_ms() > node.latest_id_ms(now) {
             let why = "the message id's time is in the future: make it from the server's clock";
             return Err(refusal(request, Why::BadMid, why));
         }

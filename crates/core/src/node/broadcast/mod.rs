@@ -51,7 +51,7 @@ use std::sync::Arc;
 
 use crate::config::{Config, Feeds, Limits, Members, Start, Timing};
 use crate::io::{Output, Peer, Standing};
-use crate::store::{Entry, Floors, Loaded, SlotHolder};
+use crate::store::{Entry, Floors, Loaded, SavedTime, SlotHolder};
 use crate::types::event::Event;
 use crate::types::id::{LinkId, Log, ReadToken, ServerId, Slot};
 use crate::types::rng::Rng;
@@ -338,6 +338,7 @@ impl Broadcast {
             Frame::Hello(_)
             | Frame::Ping(_)
             | Frame::Pong(_)
+            | Frame::TimePong(_)
             | Frame::Leaving(_)
             | Frame::Load(_)
             | Frame::Words(_)
@@ -345,6 +346,11 @@ impl Broadcast {
             | Frame::Settled(_)
             | Frame::Presence(_) => Ok(()),
         }
+    }
+
+    /// The next write also saves this time.
+    pub const fn save_time(&mut self, time: SavedTime) {
+        self.writing.next.time = Some(time);
     }
 
     /// The end of a tick: pushes what was applied, announces what is durable, starts a write.

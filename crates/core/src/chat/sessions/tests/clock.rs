@@ -6,10 +6,10 @@ use super::start::link_up;
 use super::world::*;
 use crate::config::Limits;
 use crate::io::Input;
-use crate::store::Loaded;
-use crate::types::id::LinkId;
+use crate::store::{Loaded, SavedTime};
+use crate::types::id::{LinkId, Mid};
 use crate::wire::frame::{Frame, Haves, Ping};
-use crate::wire::session::{Code, ServerState};
+use crate::wire::session::{Code, Level, Request, Send, ServerState};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -77,6 +77,27 @@ fn a_clock_that_is_set_right_is_believed_at_once() {
     world.now.wall_ms += 500;
     world.say(ann, room("lobby"), 1, "half a second is nothing");
     assert_eq!(refused(&world.take(ann)), []);
+}
+
+#[test]
+fn with_an_estimated_time_ids_from_a_right_clock_are_accepted_once() {
+    let right = world_of(Limits::default(), 1, &Loaded::default()).now.wall_ms + 30 * DAY_MS;
+    let time = Some(SavedTime { agreed_ms: 0, stamped_ms: right - 7 * DAY_MS });
+    let mut world = world_of(Limits::default(), 1, &Loaded { time, ..Loaded::default() });
+    world.give(Input::Certificate(0, right + DAY_MS));
+    let (ann, _) = world.guest("ann");
+    let mut send = |ms| {
+        let (request, mid) = (world.request(), Mid::at(ms, 1));
+        let (to, text, level) = (room("lobby"), "ahoy".into(), Level::Stored);
+        world.give(Input::Request(ann, Request::Send(Send { request, to, mid, text, level })));
+        world.turn();
+        let codes: Vec<_> = refused(&world.take(ann)).into_iter().map(|(_, code)| code).collect();
+        (codes, world.written.len())
+    };
+    let (codes, events) = send(right);
+    assert_eq!(codes, []);
+    assert_eq!(send(right), (vec![], events), "a repetition writes nothing");
+    assert_eq!(send(right + 2 * DAY_MS), (vec![Code::BadMid], events));
 }
 
 #[test]
