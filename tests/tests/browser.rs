@@ -15,6 +15,8 @@ mod invitations;
 mod rooms;
 #[path = "browser/composer.rs"]
 mod composer;
+#[path = "browser/passwords.rs"]
+mod passwords;
 #[path = "browser/slow.rs"]
 mod slow;
 

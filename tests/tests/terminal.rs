@@ -71,7 +71,10 @@ fn a_recorded_evening_looks_as_it_is_kept() {
             Step::Joins { who, room } => drop(cluster.person(&who).ok(&["join", &room])),
             Step::Says { who, to, text } => drop(cluster.person(&who).ok(&["send", &to, &text])),
             Step::Opens { who, server } => {
-                face = Some(Terminal::start(&cluster.person(&who).on(&server)));
+                // A guest would be offered a password, wherever they are when their first message is acknowledged.
+                let person = cluster.person(&who).on(&server);
+                assert!(person.feed(&["register"], b"correct horse").status.success());
+                face = Some(Terminal::start(&person));
             }
             Step::Types(text) => before().says(&text),
             Step::Presses(name) => before().press(&key(&name)),

@@ -20,4 +20,7 @@ pub struct Visitor {
     pub link: String,
     /// This browser's name in the account's list of devices.
     pub device: String,
+    /// Whether to end with `name_taken` instead of making an account under a taken name.
+    #[serde(default)]
+    pub checks_name: bool,
 }

@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use chatty_core::chat::features::check_name::NAME_IN_USE;
 use chatty_core::client::{self, ClientEvent, Conn, Failure, Input, Journal, Output, Roam, Timing};
 use chatty_core::session::{Code, Direct, Item, Request, ServerAddr};
 use chatty_core::time::Time;
@@ -91,6 +92,8 @@ pub enum Over {
     Stranger(String),
     /// The token is worthless now: the account wants its password.
     Locked(String),
+    /// No account was made, because another one has the name.
+    NameTaken(String),
 }
 
 /// See the module.
@@ -141,6 +144,9 @@ impl Machine {
         let mut view = View::new(view::Config { client, seed, landing, kept: drafts });
         if !visitor.device.is_empty() {
             view = view.on_device(visitor.device);
+        }
+        if visitor.checks_name {
+            view = view.checking_name();
         }
         if let Some((_, purpose, secret)) = parts(&format!("#{}", visitor.link)) {
             view = view.by_link(purpose, secret);
@@ -386,6 +392,7 @@ impl Machine {
                         Over::Stranger(why)
                     }
                     Some(Failure::Refused(Code::BadToken, why)) => Over::Locked(why),
+                    Some(Failure::Refused(_, why)) if why == NAME_IN_USE => Over::NameTaken(why),
                     Some(why) => {
                         if matches!(why, Failure::Refused(Code::Conflict, _)) {
                             self.forget_outbox();

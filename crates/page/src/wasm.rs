@@ -22,7 +22,7 @@ export type Step =
     | ["keep_token", Uint8Array<ArrayBuffer>]
     | ["changed"]
     | ["call", string]
-    | ["ended", "goodbye" | "refused" | "stranger" | "locked", string];
+    | ["ended", "goodbye" | "refused" | "stranger" | "locked" | "name_taken", string];
 "#;
 
 #[wasm_bindgen]
@@ -163,6 +163,7 @@ impl Machine {
                     Over::Refused(why) => ("refused", why),
                     Over::Stranger(why) => ("stranger", why),
                     Over::Locked(why) => ("locked", why),
+                    Over::NameTaken(why) => ("name_taken", why),
                 };
                 ("ended", vec![how.into(), why.into()])
             }

@@ -14,6 +14,7 @@ use chatty_core::chat::features::login::Login;
 use chatty_core::chat::features::password::ChangePassword;
 use chatty_core::chat::features::quiet::{self, GetReadOnly};
 use chatty_core::chat::features::register::Register;
+use chatty_core::chat::features::reset::{MakeResetLink, ResetPassword};
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::chat::features::{Feature, Tell as _};
 use chatty_core::event::Rank;
@@ -61,6 +62,17 @@ impl View {
                     Ok(()) => RequestStatus::LoggingIn,
                     Err(failure) => RequestStatus::Failed(failure.to_string()),
                 };
+            }
+            AccountAction::ResetPassword(secret, password) => {
+                let reset = ResetPassword { secret, password, device: self.device.clone() };
+                self.affairs.status = match self.client.reset_password(self.now, &reset) {
+                    Ok(()) => RequestStatus::LoggingIn,
+                    Err(failure) => RequestStatus::Failed(failure.to_string()),
+                };
+            }
+            AccountAction::CreateResetLink(account) => {
+                self.affairs.reset_links.clear();
+                self.settle_by(&MakeResetLink { account }, Then::Nothing);
             }
             AccountAction::ChangePassword(old, new) => {
                 self.settle_by(&ChangePassword { old, new }, Then::Account);
@@ -150,7 +162,7 @@ impl View {
     /// Keeps what the servers tell of a person's affairs. Lists come in pieces, and begin anew with the first.
     pub(crate) fn on_affairs(&mut self, fact: &Fact) {
         let affairs = &mut self.affairs;
-        if crate::invitations::store(affairs, fact) {
+        if crate::invitations::store(affairs, fact) || crate::passwords::store(affairs, fact) {
             return;
         }
         if let Some(DevicesAre { devices }) = DevicesAre::read(fact) {

@@ -79,6 +79,8 @@ pub(crate) enum Asked {
     Links,
     /// To show the list of invitations.
     Invitations,
+    /// To show the password reset link for the user of this name.
+    ResetLink(String),
     /// To tell who is in the cluster.
     Residents,
     /// To have something settled, and to look at that then.
@@ -189,6 +191,7 @@ impl View {
             }
             (Asked::Links, _) => self.show_links(conv),
             (Asked::Invitations, _) => self.show_invitations(conv),
+            (Asked::ResetLink(nick), _) => self.show_reset_link(conv, &nick),
             (Asked::Residents, _) => self.tell_residents(conv),
             (Asked::Settle(then), _) => self.settled(then),
             (Asked::Owner, _) => self.affairs.is_owner = true,

@@ -171,6 +171,19 @@ const PERHAPS_A_PASSWORD: &str = "that may be a password, so it was not said. To
 
 /// What a line says. It is gone through a fixed number of times, so a long one costs no more than its length.
 pub fn parse(line: &str) -> Said {
+    let mut said = parse_trimmed(line);
+    // Trailing spaces are part of a password, as they are at a prompt or in a form.
+    if let Said::Register(_, Some(password))
+    | Said::Login(_, Some(password))
+    | Said::Errand(Errand::Password(Some(password))) = &mut said
+    {
+        let spaces = line[line.trim_end().len()..].split(['\r', '\n']).next().unwrap_or_default();
+        *password = Secret::new(format!("{}{spaces}", password.reveal()));
+    }
+    said
+}
+
+fn parse_trimmed(line: &str) -> Said {
     let line = line.trim_end();
     // Pasted text may bring invisible marks along.
     let bare = line.trim_start_matches(is_invisible);
@@ -309,9 +322,8 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         }
         "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "handover"
         | "group" => Said::Order(orders::read(command, rest)?),
-        "password" | "devices" | "logout" | "whois" | "unsuspend" | "free" | "appoint" => {
-            Said::Errand(errands::read(command, rest)?)
-        }
+        "password" | "devices" | "logout" | "whois" | "unsuspend" | "reset-password" | "free"
+        | "appoint" => Said::Errand(errands::read(command, rest)?),
         // The usual error would repeat the word, which may be a password.
         "register" | "login" if first.starts_with('#') => return Err(incomplete(command)),
         "register" => Said::Register(person(command, first)?, some(more).map(Secret::new)),

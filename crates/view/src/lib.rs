@@ -28,6 +28,7 @@ mod saying;
 pub mod affairs;
 mod invitations;
 mod owner;
+mod passwords;
 mod rooms;
 mod directory;
 mod show;

@@ -16,8 +16,8 @@ mod invitation;
 mod snapshot;
 
 pub use account::{
-    AccountAction, AccountState, DeviceSummary, ReadOnlyStatus, RequestStatus, RoomSummary,
-    UserSummary,
+    AccountAction, AccountState, DeviceSummary, ReadOnlyStatus, RequestStatus, ResetSummary,
+    RoomSummary, UserSummary,
 };
 pub use action::{Action, Viewport, Visibility};
 pub use conversation::{

@@ -4,6 +4,7 @@ use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::PeopleOfCluster;
 use chatty_core::chat::features::invite::UseInvitation;
 use chatty_core::chat::features::owner::Own;
+use chatty_core::chat::features::reset::split_link;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::client::Ask;
 use chatty_core::event::Rank;
@@ -126,6 +127,9 @@ fn secret_of(link: &str, wanted: Purpose) -> Result<Secret, &'static str> {
         Some((_, purpose, secret)) if purpose == wanted => Ok(secret),
         Some((_, Purpose::Own, _)) => Err("this link makes an owner of the cluster: /own LINK"),
         Some(_) => Err("this is an invitation: /accept LINK"),
+        None if split_link(link).is_some() => {
+            Err("This link resets a password. Open it in a browser, or with `chatty accept`.")
+        }
         None if link.contains('/') => Err("a part of the link is missing; copy all of it"),
         None => Ok(Secret::new(link)),
     }

@@ -24,6 +24,7 @@ impl View {
         Snapshot {
             me: self.client.called().to_owned(),
             chat: self.affairs.chat.clone(),
+            offers_password: self.should_offer_password(),
             connection: self.troubles.standing(self.now),
             servers: self.servers_seen(),
             conversations: self.list(),

@@ -316,6 +316,7 @@ impl View {
             match output {
                 client::Output::Emit(event) => {
                     self.on_event(event.clone());
+                    crate::passwords::observe(&mut self.affairs, &event, self.client.token());
                     self.outputs.push_back(Output::Net(client::Output::Emit(event)));
                 }
                 client::Output::Tell(fact) => self.on_fact(&fact),

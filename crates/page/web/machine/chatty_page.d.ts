@@ -11,7 +11,7 @@ export type Step =
 | ["keep_token", Uint8Array<ArrayBuffer>]
 | ["changed"]
 | ["call", string]
-| ["ended", "goodbye" | "refused" | "stranger" | "locked", string];
+| ["ended", "goodbye" | "refused" | "stranger" | "locked" | "name_taken", string];
 
 
 

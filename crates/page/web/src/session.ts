@@ -8,7 +8,15 @@ import { Machine, type Step } from "../machine/chatty_page.js";
 import { browser, type Tab } from "./browser.js";
 import { Doors } from "./doors.js";
 import { Kept } from "./kept.js";
-import type { Action, AccountState, ChatNotification, Viewport, Snapshot, Visitor } from "./types.js";
+import type {
+  AccountAction,
+  Action,
+  AccountState,
+  ChatNotification,
+  Viewport,
+  Snapshot,
+  Visitor,
+} from "./types.js";
 
 export type * from "./types.js";
 
@@ -16,7 +24,12 @@ export type * from "./types.js";
 export interface Coming extends Partial<Visitor> {
   /** For the account of that name. Without it, a person who has no account here becomes a guest. */
   password?: string;
+  /** The secret of a reset link. `password` is then the new password. */
+  reset?: string;
 }
+
+/** Why the user has to log in: their token was revoked, they can't be a guest, or the name that they chose is taken. */
+export type Lock = "locked" | "refused" | "name_taken";
 
 /** How long the first visit waits to hear of the other servers; later ones know them. A phone far from its mast takes
  *  seconds, and without them it could go nowhere when this server dies. */
@@ -30,7 +43,7 @@ export class Session {
   readonly #doors: Doors;
   readonly #changes = new Set<() => void>();
   readonly #calls = new Set<(call: ChatNotification) => void>();
-  readonly #locks = new Set<(why: string) => void>();
+  readonly #locks = new Set<(why: string, lock: Lock) => void>();
   #kept: Kept | undefined;
   #machine!: Machine;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
@@ -131,7 +144,7 @@ export class Session {
    * Calls back when this person is not let in. The account wants its password, because it has a new one or this browser
    * was logged out. Or there is no account here, and guests are not let in. Returns what ends that.
    */
-  onLocked(then: (why: string) => void): () => void {
+  onLocked(then: (why: string, lock: Lock) => void): () => void {
     this.#locks.add(then);
     return () => this.#locks.delete(then);
   }
@@ -174,16 +187,18 @@ export class Session {
   #begin_at(pages: string[]): void {
     const drafts = this.#kept?.drafts_of(this.#token) ?? new Uint8Array();
     const left = this.#kept?.left;
-    const { name = "", link = "", device = "", password } = this.#coming;
+    const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#coming;
     // The password is used once. The link is kept until a server has let its person in.
-    this.#coming = { name, link, device };
-    const visitor = JSON.stringify({ name, link, device });
+    this.#coming = { name, link, device, checks_name };
+    const visitor = JSON.stringify(this.#coming);
     this.#machine = new Machine(pages, this.#tab.seed(), this.#token, drafts, left, visitor);
     this.#pages = pages;
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
       if (password !== undefined) {
-        machine.act(now, JSON.stringify({ account: { log_in: [name, password] } } satisfies Action));
+        const account: AccountAction =
+          reset === undefined ? { log_in: [name, password] } : { reset_password: [reset, password] };
+        machine.act(now, JSON.stringify({ account } satisfies Action));
       }
       machine.timeout(now);
     });
@@ -290,7 +305,7 @@ export class Session {
       case "ended":
         if (step[1] === "stranger") void this.#begin_as_guest();
         else if (step[1] === "locked") void this.#unlock(step[2]);
-        else if (step[1] === "refused" && this.#token.length === 0) this.#lock(step[2]);
+        else if (step[1] !== "goodbye" && this.#token.length === 0) this.#lock(step[2], step[1]);
         break;
     }
   }
@@ -308,11 +323,11 @@ export class Session {
     const renewed = await this.#kept?.renewed(this.#token);
     this.#token = renewed ?? new Uint8Array();
     if (renewed !== undefined) await this.#begin_again();
-    else this.#lock(why);
+    else this.#lock(why, "locked");
   }
 
-  #lock(why: string): void {
-    for (const then of this.#locks) then(why);
+  #lock(why: string, lock: Lock): void {
+    for (const then of this.#locks) then(why, lock);
   }
 
   /** This page may be gone in a moment. */

@@ -4,6 +4,8 @@
 export type AccountAction = { "register": [string, string] }
   | { "log_in": [string, string] }
   | { "change_password": [string, string] }
+  | { "reset_password": [string, string] }
+  | { "create_reset_link": string }
   | { "revoke_device": string }
   | { "invite": [string | null, number] }
   | { "revoke_invitation": string } | "revoke_all_invitations" | "load_invitations"
@@ -29,6 +31,10 @@ export type AccountState = {
 status: RequestStatus,
 /** The devices that are logged in. Empty for an account without a password. */
 devices: Array<DeviceSummary>,
+/** The latest resets of the account's password, newest first. Loaded with `devices`. */
+resets: Array<ResetSummary>,
+/** The latest reset link that the user created: one for programs, and one for browsers. */
+reset_links: Array<string>,
 /** Whether the user owns the cluster. */
 is_owner: boolean,
 /** The latest invitation: one link for programs, and one for each web address. */
@@ -257,6 +263,13 @@ is_read_only: boolean,
 export type RequestStatus = "idle" | "pending" | "done"
   | { "failed": string };
 
+export type ResetSummary = {
+/** Who made the link: an owner's nickname, or "a server operator". */
+by: string,
+/** When it was used, in unix milliseconds. */
+at_ms: number,
+};
+
 export type Role = "member" | "moderator" | "founder";
 
 export type RoomSummary = {
@@ -284,6 +297,8 @@ export type Snapshot = {
 me: string,
 /** The chat's name, and the user's role in it. */
 chat: ChatSummary,
+/** Whether to suggest setting a password: the user is a guest who has sent a message, or owns the chat. */
+offers_password: boolean,
 /** The state of the connection to the cluster. */
 connection: ConnectionState,
 /** The cluster's servers, sorted by name. */
@@ -353,4 +368,6 @@ name: string,
 link: string,
 /** This browser's name in the account's list of devices. */
 device: string,
+/** Whether to end with `name_taken` instead of making an account under a taken name. */
+checks_name: boolean,
 };

@@ -4,11 +4,13 @@
 use chatty_core::chat::features::devices::{Devices, TakeBack};
 use chatty_core::chat::features::free::FreeName;
 use chatty_core::chat::features::password::ChangePassword;
+use chatty_core::chat::features::reset::MakeResetLink;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::client::{Answer, Ask};
 use chatty_core::event::Rank;
 use chatty_core::id::DeviceId;
 use chatty_core::session::Participant;
+use chatty_core::types::calendar::utc_minute;
 use chatty_core::types::secret::Secret;
 
 use crate::affairs::places::Care;
@@ -33,6 +35,8 @@ pub enum Errand {
     Whois(String),
     /// Let somebody come again who was shut out of the cluster.
     Restore(String),
+    /// Make a link with which a user sets a new password.
+    ResetPassword(String),
     /// Let others have the name of a guest who does not come back.
     Free(String),
     /// Make somebody op where no op is left: of the room in front, or of that one.
@@ -61,6 +65,7 @@ pub(crate) fn read(command: &str, rest: &str) -> Result<Errand, String> {
         "logout" => Errand::LogOut(rest.to_owned()),
         "whois" => Errand::Whois(nick()?),
         "unsuspend" => Errand::Restore(nick()?),
+        "reset-password" => Errand::ResetPassword(nick()?),
         "free" => Errand::Free(nick()?),
         "appoint" => match split(more) {
             ("as" | "--as", what) if !what.is_empty() => Errand::Office(nick()?, office(what)?),
@@ -86,6 +91,7 @@ impl Errand {
         match self {
             Self::Whois(nick)
             | Self::Restore(nick)
+            | Self::ResetPassword(nick)
             | Self::Free(nick)
             | Self::Appoint(nick, _)
             | Self::Office(nick, _) => Some(nick),
@@ -118,6 +124,9 @@ impl View {
             (Errand::Restore(_), Some(Participant { account, nick, .. })) => {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
                 self.ask_feature(conv, Asked::Done(format!("{nick} may come again")), &suspend);
+            }
+            (Errand::ResetPassword(_), Some(Participant { account, nick, .. })) => {
+                self.ask_feature(conv, Asked::ResetLink(nick), &MakeResetLink { account });
             }
             (Errand::Free(_), Some(Participant { account, nick, .. })) => {
                 let text = format!("anybody can be called {nick} now");
@@ -154,12 +163,16 @@ impl View {
 
     fn tell_devices(&mut self, conv: ConversationId) {
         let (devices, now_ms) = (&self.affairs.devices, self.clock_ms());
-        let text = if devices.is_empty() {
+        let mut text = if devices.is_empty() {
             "your account is on this device alone; /register NAME PASS keeps it".to_owned()
         } else {
             let all = listed(devices.iter().map(|device| line(device, now_ms)), devices.len());
             format!("you are logged in on:\n{all}\n/logout DEVICE ends that on one of them")
         };
+        for reset in &self.affairs.resets {
+            let (at, by) = (utc_minute(reset.at_ms), &reset.by);
+            text += &format!("\nYour password was reset on {at} with a link from {by}.");
+        }
         self.tell(conv, EntryKind::Info, text);
     }
 

@@ -163,6 +163,7 @@ pub const COMMANDS: &[Command] = &[
         "/suspend bob spam",
         &[],
     ),
+    row(OWNER, "/reset-password NICK", "make a password reset link", "/reset-password bob", &[]),
     row(OWNER, "/appoint NICK [ROOM]", "an op for a room without one", "/appoint bob tea", &[]),
     row(
         OWNER,

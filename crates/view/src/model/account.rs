@@ -3,6 +3,7 @@
 use chatty_core::chat::features::census::{Kind, Place, Resident, Seen};
 use chatty_core::chat::features::devices::{Device, Whose};
 use chatty_core::chat::features::invite::InvitationInfo;
+use chatty_core::chat::features::reset::PasswordReset;
 use chatty_core::id::{AccountId, DeviceId, RoomId};
 use chatty_core::types::secret::Secret;
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,13 @@ pub enum AccountAction {
         #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
         #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
     ),
+    /// Sets a new password with the secret of a reset link, and logs in to that account.
+    ResetPassword(
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+        #[cfg_attr(feature = "ts", ts(type = "string"))] Secret,
+    ),
+    /// Creates [`AccountState::reset_links`] for a user. Only the owner may.
+    CreateResetLink(#[cfg_attr(feature = "ts", ts(type = "string"))] AccountId),
     /// Logs out a device.
     RevokeDevice(#[cfg_attr(feature = "ts", ts(type = "string"))] DeviceId),
     /// Creates an invitation to a room, or only to the cluster, for this many people.
@@ -85,6 +93,17 @@ pub struct AccountState {
     pub status: RequestStatus,
     /// The devices that are logged in. Empty for an account without a password.
     pub devices: Vec<DeviceSummary>,
+    /// The latest resets of the account's password, newest first. Loaded with `devices`.
+    pub resets: Vec<ResetSummary>,
+    /// The latest reset link that the user created: one for programs, and one for browsers.
+    #[cfg_attr(feature = "ts", ts(type = "Array<string>"))]
+    pub reset_links: Vec<Secret>,
+    /// Whether the account is known to have no password.
+    #[serde(skip)]
+    pub(crate) is_guest: bool,
+    /// Whether the user has sent a message in this session.
+    #[serde(skip)]
+    pub(crate) has_posted: bool,
     /// Whether the user owns the cluster.
     pub is_owner: bool,
     /// The latest invitation: one link for programs, and one for each web address.
@@ -148,6 +167,23 @@ pub struct DeviceSummary {
     pub since_ms: u64,
     /// Whether it is the device of this session.
     pub is_current: bool,
+}
+
+/// A reset of the user's password.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "ts", derive(ts_rs::TS))]
+#[non_exhaustive]
+pub struct ResetSummary {
+    /// Who made the link: an owner's nickname, or "a server operator".
+    pub by: String,
+    /// When it was used, in unix milliseconds.
+    pub at_ms: u64,
+}
+
+impl From<PasswordReset> for ResetSummary {
+    fn from(reset: PasswordReset) -> Self {
+        Self { by: reset.maker().to_owned(), at_ms: reset.at_ms }
+    }
 }
 
 /// A user, as the cluster's owner sees them.

@@ -14,6 +14,8 @@ pub struct Snapshot {
     pub me: String,
     /// The chat's name, and the user's role in it.
     pub chat: ChatSummary,
+    /// Whether to suggest setting a password: the user is a guest who has sent a message, or owns the chat.
+    pub offers_password: bool,
     /// The state of the connection to the cluster.
     pub connection: ConnectionState,
     /// The cluster's servers, sorted by name.

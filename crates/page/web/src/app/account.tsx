@@ -2,6 +2,8 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { DeviceSummary } from "../types";
+import { ConfirmButton } from "./confirm";
+import { ForgotPassword } from "./enter";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
@@ -15,14 +17,17 @@ export interface Wish {
   password: string;
 }
 
+/** Trailing spaces are part of a password, but a line break that was pasted with it is not. */
+const firstLine = (pasted: string) => pasted.replace(/[\r\n].*/s, "");
+
 /** If a password is begun in the box, this takes it over, so that nobody sees it: `/login ann `. */
 export function wishOf(typed: string): Wish | null {
   const present = /^\s*\/pass(?:word|wd)?\s+(.*)$/is.exec(typed)?.[1];
-  if (present !== undefined) return { to: "change", name: "", password: present.trimEnd() };
+  if (present !== undefined) return { to: "change", name: "", password: firstLine(present) };
   const found = /^\s*\/(register|signup|login|signin)\s+@?(\S+)\s+(.*)$/is.exec(typed);
   if (!found) return null;
   const [, command = "", name = "", password = ""] = found;
-  return { to: /in$/i.test(command) ? "log_in" : "register", name, password: password.trimEnd() };
+  return { to: /in$/i.test(command) ? "log_in" : "register", name, password: firstLine(password) };
 }
 
 interface Props {
@@ -37,7 +42,7 @@ interface Props {
 
 export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
   useEffect(() => talk.act({ account: "load_account" }), [talk]);
-  const { devices } = talk.affairs();
+  const { devices, resets } = talk.affairs();
   const login = wish?.to === "log_in" ? wish : undefined;
   // This may be begun before it is known whether the account has a password.
   const change = wish?.to === "change" ? wish : undefined;
@@ -49,6 +54,11 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
           <p>
             <bdi>{me}</bdi> is yours, wherever you log in.
           </p>
+          {resets.map(({ by, at_ms: at }) => (
+            <p key={at} class="warm">
+              Your password was reset with a link from <bdi>{by}</bdi>: {dayOf(at, now)}, {minuteOf(at)}.
+            </p>
+          ))}
           <Devices talk={talk} devices={devices} now={now} />
         </>
       )}
@@ -61,10 +71,21 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
         {!devices.length && <p>The one of this browser is lost by that: it has no password.</p>}
         <LogIn talk={talk} wish={login} onDone={onClose} />
       </details>
-      {devices.length > 0 && (
+      {devices.length > 0 ? (
         <button class="link" onClick={leave}>
           Log out here
         </button>
+      ) : (
+        <ConfirmButton
+          label="Log out here…"
+          look="link"
+          title="Log out without a password?"
+          action="Log out"
+          onConfirm={leave}
+        >
+          Without a password you can't log in again, and you lose your rooms and direct messages. Only the
+          owner of this chat could restore your account. To keep it, cancel and set a password first.
+        </ConfirmButton>
       )}
     </Sheet>
   );
@@ -183,6 +204,7 @@ function ChangePassword({ talk, me, given }: ChangeProps) {
         />
         <Field name="The new one" type="password" value={next} set={setNext} fill="new-password" />
       </Settle>
+      <ForgotPassword />
       {isChanged && <p role="status">It is changed. All other devices need the new one.</p>}
     </details>
   );

@@ -17,6 +17,7 @@ import { Offer, Trouble } from "./notices";
 import { type Open, Opened } from "./opened";
 import { own } from "./own";
 import { Pane } from "./pane";
+import { PasswordOffer } from "./password-offer";
 import type { Talk } from "./talk";
 
 interface Props {
@@ -139,6 +140,9 @@ export function App({ talk, leave, isNewOwner = false }: Props) {
           />
         )}
         <Trouble standing={standing} sinceMs={outage} />
+        {screen.offers_password && (
+          <PasswordOffer isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
+        )}
         {hasOffer && <Offer onDone={() => setOffer(false)} />}
         {front && (
           <Log

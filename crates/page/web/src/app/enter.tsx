@@ -6,6 +6,13 @@ import type { Coming } from "../session";
 import { type Link, letsIn } from "./links";
 import { Mark } from "./mark";
 
+/** Joining failed because an account has that name. The form then offers to log in. */
+export class NameTaken extends Error {}
+
+export function ForgotPassword() {
+  return <small>Forgot your password? Ask the owner of this chat for a reset link.</small>;
+}
+
 interface Props {
   /** Where the link that he opened leads. */
   link: Link | null;
@@ -43,6 +50,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
     come(isKnown ? { name, password } : { name }).catch((error: unknown) => {
       setTrouble(error instanceof Error ? error.message : String(error));
       setComing(false);
+      if (error instanceof NameTaken) setKnown(true);
     });
   };
   return (
@@ -87,10 +95,18 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
             {trouble}
           </p>
         )}
+        {isKnown && <ForgotPassword />}
         <small id="free">
           {!isKnown && "No e-mail, no password. "}
           {takesNew ? (
-            <button type="button" class="link" onClick={() => setKnown(!isKnown)}>
+            <button
+              type="button"
+              class="link"
+              onClick={() => {
+                setKnown(!isKnown);
+                setTrouble("");
+              }}
+            >
               {isKnown ? "I am new here" : "I have an account"}
             </button>
           ) : (

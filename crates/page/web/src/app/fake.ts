@@ -66,6 +66,8 @@ export class FakeSession implements Talk {
   #affairs: AccountState = {
     status: "idle",
     devices: [],
+    resets: [],
+    reset_links: [],
     is_owner: false,
     links: [],
     created_invitation: null,
@@ -128,6 +130,7 @@ export class FakeSession implements Talk {
     return structuredClone({
       me: this.me,
       chat: this.chat,
+      offers_password: false,
       connection: this.standing,
       servers: this.servers,
       conversations: this.#places.map((place) => this.#entry(place)),

@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Coming } from "../session";
+import { ForgotPassword, NameTaken } from "./enter";
 import { Mark } from "./mark";
 
 /** The response of `/invitation.json`. */
@@ -71,6 +72,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
     come(isLogin ? { name: nick, password } : { name: nick }).catch((failure: unknown) => {
       setError(failure instanceof Error ? failure.message : String(failure));
       setPending(false);
+      if (failure instanceof NameTaken) setWantsLogin(true);
     });
   };
   const switchTo = (login: boolean) => {
@@ -127,6 +129,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
             {isLogin ? "I am new here" : "I already have an account"}
           </button>
         )}
+        {isLogin && <ForgotPassword />}
         {valid && isLogin && (
           <small>No password? Open this link in the browser where you already use the chat.</small>
         )}

@@ -112,7 +112,7 @@ export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
 
 const count = (people: number) => (people === 1 ? "1 person" : `${String(people)} people`);
 
-function CopyLink({ link }: { link: string }) {
+export function CopyLink({ link, label = "Invitation link" }: { link: string; label?: string }) {
   const [isCopied, setCopied] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => field.current?.select(), []);
@@ -125,7 +125,7 @@ function CopyLink({ link }: { link: string }) {
   return (
     <div class="copy">
       <input
-        aria-label="Invitation link"
+        aria-label={label}
         value={link}
         readOnly
         ref={field}

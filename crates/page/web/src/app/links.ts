@@ -32,9 +32,9 @@ export const linkToPerson = (account: string) => `${location.origin}/#person/${a
  * a public one is preferred.
  */
 export function webLinkOf(links: string[]): string | undefined {
-  const secret = links[0]?.split("/").pop();
-  if (secret === undefined) return undefined;
+  const fragment = /\w+\/\w+$/.exec(links[0] ?? "")?.[0];
+  if (fragment === undefined) return undefined;
   const isPublic = (link: string) => link.startsWith("https://");
-  const own = `${location.origin}/#join/${secret}`;
+  const own = `${location.origin}/#${fragment}`;
   return [own, ...links].find(isPublic) ?? own;
 }

@@ -7,11 +7,13 @@ import { type Coming, Session } from "../session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
 import { guardComposition } from "./composition";
-import { Enter } from "./enter";
+import { Enter, NameTaken } from "./enter";
 import { areGuestsOut } from "./guests";
 import { Invitation } from "./invitation";
 import { type Link, letsIn, linkOf } from "./links";
 import { onLogout, own } from "./own";
+import { requestPersistentStorage } from "./password-offer";
+import { type ResetLink, ResetScreen, resetLinkOf } from "./reset";
 import { type Talk, keyOf } from "./talk";
 
 /** A person waits at the door until a server has let him in. After this long he is told why none does. */
@@ -24,15 +26,24 @@ let session: Session | undefined;
 let isAtDoor = false;
 /** Whether guests need an invitation here, as it was when somebody first came to the door. */
 let isShut: boolean | undefined;
+/** The reset link whose screen is shown. */
+let resetLink = resetLinkOf(location.hash);
+/** Whether the latest attempt to join ended because the name belongs to an account. */
+let isNameTaken = false;
 
 async function begin(coming: Coming): Promise<Session> {
-  const how = { ...coming, device: own.device, link: location.hash.slice(1) };
+  const how = { ...coming, device: own.device, link: location.hash.slice(1), checks_name: true };
+  isNameTaken = false;
   if (session) {
     await session.come(how);
     return session;
   }
   session = await Session.open(how);
-  session.onLocked((why) => void door(why));
+  session.onLocked((why, lock) => {
+    isNameTaken = lock === "name_taken";
+    if (lock === "locked") own.logoutReason = why;
+    if (!resetLink) void door(own.logoutReason || why);
+  });
   return session;
 }
 
@@ -47,9 +58,44 @@ async function come(coming: Coming): Promise<void> {
   const isDecided = () => standingOf(talk) === "connected" || endOf(standingOf(talk)) !== null;
   await until(talk, isDecided, PATIENCE_MS);
   const why = endOf(standingOf(talk));
-  if (why !== null) throw new Error(why);
-  own.name = coming.name ?? "";
+  if (why !== null) throw isNameTaken ? new NameTaken(why) : new Error(why);
+  enter(talk, coming.name ?? "");
+}
+
+/** Shows the chat to a user who has just joined or logged in. */
+function enter(talk: Session, name: string): void {
+  own.name = name;
+  own.logoutReason = "";
+  requestPersistentStorage();
   show(talk);
+}
+
+function showReset({ secret, name }: ResetLink): void {
+  // It never gives up: another attempt would find the link already used.
+  const reset = async (password: string, report: (why: string) => void) => {
+    const talk = await begin({ name: name ?? "", password, reset: secret });
+    const failure = () => {
+      const { status } = talk.affairs();
+      return typeof status === "object" ? status.failed : endOf(standingOf(talk));
+    };
+    const waiting = setInterval(() => {
+      const state = standingOf(talk);
+      if (state !== "connected" && "connecting" in state)
+        report(`Still trying. ${state.connecting.errors.join("; ")}`);
+    }, PATIENCE_MS);
+    await until(talk, () => failure() !== null || standingOf(talk) === "connected");
+    clearInterval(waiting);
+    const why = failure();
+    if (why !== null) throw new Error(why);
+    resetLink = null;
+    takeLink();
+    enter(talk, name ?? "");
+  };
+  const cancel = () => {
+    takeLink();
+    location.reload();
+  };
+  render(<ResetScreen {...{ name, reset, cancel }} current={own.name} />, document.body);
 }
 
 const standingOf = (talk: Talk): ConnectionState => talk.show({ count: 0, last: null }).connection;
@@ -80,6 +126,7 @@ function renderApp(talk: Session, link: Link | null): void {
 async function leave(talk: Session): Promise<void> {
   await talk.forget();
   own.name = "";
+  own.passwordSnoozedAt = 0;
   location.reload();
 }
 
@@ -141,13 +188,18 @@ function fail(error: unknown): void {
 
 guardComposition();
 keep_page();
-if (own.name) open().catch(fail);
+if (resetLink) showReset(resetLink);
+else if (own.name) open().catch(fail);
 else void door();
 onLogout(() => {
   if (session && !isAtDoor) void leave(session);
 });
 // A link that is opened while this page is open.
 addEventListener("hashchange", () => {
+  if (resetLink || resetLinkOf(location.hash)) {
+    location.reload();
+    return;
+  }
   if (isAtDoor) {
     void door();
     return;

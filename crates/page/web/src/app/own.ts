@@ -64,6 +64,20 @@ export const own = {
       write("device", `${browserName(navigator.userAgent)} ${String(Date.now() % 10_000)}`);
     return read("device");
   },
+  /** Why a server logged this browser out, such as a password reset. It is shown until the next login. */
+  get logoutReason() {
+    return read("logout_reason");
+  },
+  set logoutReason(reason: string) {
+    write("logout_reason", reason);
+  },
+  /** When a guest last declined to set a password, in unix milliseconds. */
+  get passwordSnoozedAt() {
+    return Number(read("password_snoozed_at"));
+  },
+  set passwordSnoozedAt(ms: number) {
+    write("password_snoozed_at", String(ms));
+  },
   get theme(): Theme {
     const theme = read("theme");
     return theme === "light" || theme === "dark" ? theme : "system";

@@ -5,6 +5,7 @@ import { useEffect, useState } from "preact/hooks";
 import type { AccountAction, RoomSummary, UserSummary } from "../types";
 import { ConfirmButton } from "./confirm";
 import { ReleaseName } from "./release-name";
+import { ResetButton } from "./reset";
 import { Field, Settle } from "./settle";
 import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
@@ -118,6 +119,7 @@ function Somebody({ one, now, talk }: SomebodyProps) {
           >
             {rank === "moderator" ? "Disallow inviting" : "Allow inviting"}
           </button>
+          <ResetButton {...{ talk, account, nick }} />
           <ConfirmButton
             title={`Suspend ${nick}?`}
             action="Suspend"

@@ -8,6 +8,8 @@ use chatty_core::chat::features::invite::Invite;
 use chatty_core::chat::features::let_in::LetIn;
 use chatty_core::chat::features::password::ChangePassword;
 use chatty_core::chat::features::pins::{Pin, Place as Stands};
+use chatty_core::chat::features::register::Register;
+use chatty_core::chat::features::reset::MakeResetLink;
 use chatty_core::chat::features::settings::Settings;
 use chatty_core::chat::features::suspend::{Suspend, Term};
 use chatty_core::chat::features::whom::Whom;
@@ -380,4 +382,26 @@ fn whoever_wants_to_put_somebody_out_who_is_nobody_is_told_so() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/kick cid");
     assert_eq!(face.lines().pop().map(|(text, _)| text), Some("no".to_owned()));
+}
+
+#[test]
+fn the_owner_asks_for_a_reset_link_by_name() {
+    let mut face = begun();
+    face.types("/reset-password cook");
+    assert_eq!(face.asked::<MakeResetLink>(), [MakeResetLink { account: COOK }]);
+    assert!(answer(&face).starts_with("Send one of these links to cook privately."));
+}
+
+#[test]
+fn trailing_spaces_are_part_of_a_typed_password_and_a_line_break_is_not() {
+    let mut face = begun();
+    face.types("/register ann correct horse \n");
+    assert_eq!(face.asked::<Register>()[0].password, Secret::new("correct horse "));
+    for typed in ["old horse ", "new horse  ", "new horse  "] {
+        face.types(&format!("/password {typed}"));
+    }
+    let (old, new) = (Secret::new("old horse "), Secret::new("new horse  "));
+    assert_eq!(face.asked::<ChangePassword>(), [ChangePassword { old, new }]);
+    let login = crate::grammar::Said::Login("ann".into(), Some(Secret::new("new horse  ")));
+    assert_eq!(crate::grammar::parse("/login ann new horse  "), login);
 }
