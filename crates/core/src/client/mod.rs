@@ -440,7 +440,10 @@ impl Client {
                         self.attach_now(now, conn);
                     }
                     Item::Token(token) => self.token = token.token,
-                    Item::Fact(fact) => self.on_fact_before(now, conn, &fact),
+                    Item::Fact(fact) => {
+                        self.rooms.heard(&fact);
+                        self.on_fact_before(now, conn, &fact);
+                    }
                     Item::Leaving(moving) => self.on_leaving(now, &moving),
                     _ => {}
                 }

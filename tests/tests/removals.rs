@@ -1,0 +1,64 @@
+//! What users are told about a kick or a ban.
+
+use chatty_tests::{Terminal, TestCluster};
+use nix::sys::signal::Signal;
+use serde_json::Value;
+
+#[test]
+fn tail_marks_a_ban_and_not_a_kick() {
+    let cluster = TestCluster::up(1);
+    let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
+    ann.ok(&["join", "work"]);
+    let watcher = ann.tail("work");
+    for (command, user, banned) in [("kick", &bob, Value::Null), ("ban", &cid, true.into())] {
+        user.ok(&["join", "work"]);
+        let mut removed = user.tail("work");
+        ann.ok(&[command, "work", user.nick(), "spam"]);
+        let seen = watcher.finds(command, |object| object["target"] == user.nick());
+        assert_eq!((&seen["type"], &seen["banned"]), (&"kick".into(), &banned));
+        let closed = removed.finds(command, |object| object["type"] == "closed");
+        assert_eq!((&closed["why"], &closed["banned"]), (&"kicked".into(), &banned));
+        assert_eq!(removed.wait_end().code(), Some(1));
+        let is_called_a_ban = removed.said().contains("ann banned you from work (spam)");
+        assert_eq!(is_called_a_ban, banned == true, "{}", removed.said());
+    }
+}
+
+#[test]
+fn a_ban_during_a_failover_is_reported_as_a_ban() {
+    let cluster = TestCluster::up(3);
+    let (ann, bob) = (cluster.person("ann").on("s2"), cluster.person("bob").on("s1"));
+    ann.ok(&["join", "work"]);
+    cluster.wait_converged();
+    bob.ok(&["join", "work"]);
+    let tail = bob.tail("work");
+    cluster.wait_converged();
+    tail.signal(Signal::SIGSTOP);
+    cluster.ok(&["kill", "s1"]);
+    ann.ok(&["ban", "work", "bob"]);
+    cluster.ok(&["start", "s1"]);
+    cluster.wait_converged();
+    tail.signal(Signal::SIGCONT);
+    let closed = tail.finds("the ban", |object| object["type"] == "closed");
+    assert_eq!(closed["banned"], true, "{closed}");
+}
+
+#[test]
+fn plain_mode_does_not_suggest_joining_after_a_ban_or_a_kick_from_a_private_room() {
+    let cluster = TestCluster::up(1);
+    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
+    let session = Terminal::run(&bob.command(&["--plain"]));
+    for (room, door, command, told) in [
+        ("work", "--open", "ban", "ann banned you from work"),
+        ("den", "--invited", "kick", "ann kicked you out of den"),
+    ] {
+        ann.ok(&["join", room]);
+        session.says(&format!("/join {room}"));
+        ann.wait_sees("bob", room);
+        ann.ok(&["room", room, door]);
+        ann.ok(&[command, room, "bob"]);
+        session.shows(told);
+        session.says("hello?");
+        session.shows(&format!("you are not in {room}; go to another room first"));
+    }
+}
