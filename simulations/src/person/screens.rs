@@ -144,8 +144,14 @@ impl World {
         let ConversationId::Room(room) = front.id else { return Ok(()) };
         let told = self.people[p].habits.told.get(&room).into_iter().flatten();
         let is_due = |key: &Key| sight.first.is_none_or(|first| first < *key);
-        let is_missing =
-            |(message, key): &(&Identity, &Key)| is_due(key) && !sight.messages.contains(*message);
+        // A message that was accepted twice may since have moved to an earlier key, above the first line.
+        let has_moved_out = |message: &Identity| {
+            let keys = self.servers.iter().filter_map(|server| server.disk.keys.get(message));
+            keys.flatten().any(|key| sight.first.is_some_and(|first| *key < first))
+        };
+        let is_missing = |(message, key): &(&Identity, &Key)| {
+            is_due(key) && !sight.messages.contains(*message) && !has_moved_out(message)
+        };
         let missing = told.filter(is_missing);
         match missing.count() {
             0 => Ok(()),

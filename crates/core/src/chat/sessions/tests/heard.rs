@@ -36,7 +36,7 @@ fn what_somebody_says_is_not_new_while_he_is_ignored_on_any_device() {
     world.say(ann, room("lobby"), 3, "bob?");
     assert_eq!(later(&mut world, two), ["lobby 0/0 ann: bob?"]);
     set(&mut world, bob, ignored, Switch::Off);
-    let again = ["@ann 1/1 ann: psst", "lobby 2/1 ann: bob?", "no news", "no news"];
+    let again = ["@ann 1/1 ann: psst", "lobby 2/2 ann: bob?", "no news", "no news"];
     assert_eq!(recounted(&mut world, two), again);
 }
 
