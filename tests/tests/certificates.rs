@@ -1,6 +1,9 @@
 //! Certificates of running servers: renewed, told of, refused.
 
-use chatty_tests::{LONG, Server, TestCluster, eventually};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use chatty_tests::{LONG, Server, TestCluster, copy_folder, eventually};
 
 const ROOM: &str = "lobby";
 
@@ -118,4 +121,71 @@ fn a_server_of_a_foreign_cluster_is_refused_with_the_reason_in_both_logs() {
     }
     let receipt = cluster.person("ann").on("s1").say(ROOM, "alone");
     assert_eq!(receipt["level"], "stored", "no second disk takes it");
+}
+
+/// Restores what `docs/operate.md` says to back up into a new folder.
+fn restored_backup(cluster: &TestCluster, name: &str) -> PathBuf {
+    let restored = cluster.folder().join(name);
+    fs::create_dir(&restored).expect("the folder is writable");
+    copy_folder(&cluster.dir().join("authority"), &restored.join("authority")).expect("a copy");
+    fs::copy(cluster.dir().join("token.key"), restored.join("token.key")).expect("a copy");
+    restored
+}
+
+/// Runs a command on a cluster's folder; returns whether it succeeded, and its standard error.
+fn run_in(cluster: &TestCluster, dir: &Path, command: &[&str]) -> (bool, String) {
+    let done = cluster.operate(&[command, &["--dir", dir.to_str().expect("UTF-8")]].concat());
+    (done.status.success(), String::from_utf8_lossy(&done.stderr).into_owned())
+}
+
+/// Renews in the restored folder, copies only the certificate to the server, and restarts it.
+#[track_caller]
+fn assert_renews(cluster: &TestCluster, restored: &Path, days: u64) {
+    let (done, said) = run_in(cluster, restored, &["renew", "--valid-days", &days.to_string()]);
+    assert!(done, "{said}");
+    let certificate = cluster.server("s1").home().join("server.pem");
+    fs::copy(restored.join("servers/s1/server.pem"), certificate).expect("it was renewed");
+    cluster.ok(&["stop", "s1"]);
+    cluster.ok(&["start", "s1"]);
+    assert_eq!(days_left(cluster, "s1"), Some(days - 1));
+}
+
+#[test]
+fn the_documented_backup_renews_certificates_with_or_without_init_first() {
+    let cluster = TestCluster::up(1);
+    cluster.ok(&["wipe", "s1"]); // The backup must hold the reissued certificate.
+    assert_renews(&cluster, &restored_backup(&cluster, "without-init"), 200);
+
+    let restored = restored_backup(&cluster, "with-init");
+    let (done, said) = run_in(&cluster, &restored, &["init"]);
+    assert!(done && said.contains("no new one was made; `renew` works without it"), "{said}");
+    assert_renews(&cluster, &restored, 300);
+}
+
+#[test]
+fn a_backup_from_an_earlier_release_renews_once_the_certificate_is_copied_from_the_server() {
+    let cluster = TestCluster::up(1);
+    let restored = restored_backup(&cluster, "restored");
+    fs::remove_file(restored.join("authority/server-s1.pem")).expect("earlier releases lack it");
+    for (command, succeeds) in [("renew", false), ("init", true)] {
+        let (done, said) = run_in(&cluster, &restored, &[command]);
+        assert!(done == succeeds && said.contains("copy server.pem from s1 to"), "{said}");
+    }
+
+    let certificate = cluster.server("s1").home().join("server.pem");
+    fs::copy(certificate, restored.join("servers/s1/server.pem")).expect("the folder exists");
+    assert!(run_in(&cluster, &restored, &["init"]).0);
+    assert_renews(&cluster, &restored, 200);
+}
+
+#[test]
+fn init_says_when_it_replaces_a_missing_key() {
+    let cluster = TestCluster::up(1);
+    cluster.ok(&["down"]);
+    fs::remove_file(cluster.server("s1").home().join("server.key")).expect("it exists");
+
+    let (done, said) = run_in(&cluster, &cluster.dir(), &["init"]);
+
+    assert!(done && said.contains("s1 has a new private key"), "{said}");
+    cluster.start_all();
 }

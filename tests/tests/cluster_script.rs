@@ -469,3 +469,21 @@ fn the_standard_output_of_up_ends_with_it() {
         (state == "ready").then_some(()).ok_or_else(|| state.to_string())
     });
 }
+
+#[test]
+fn a_cluster_started_without_guests_refuses_people_who_have_no_invitation() {
+    let cluster = TestCluster::down(1);
+    let port = cluster.base_port().to_string();
+    cluster.ok(&["up", "--servers", "1", "--port", &port, "--guests", "no"]);
+    cluster.ok(&["up"]);
+
+    let refusal = cluster.person("eve").refused(&["join", "lobby"]);
+    assert!(refusal.contains("invit"), "{refusal}");
+
+    let changed = cluster.script(&["up", "--guests", "yes"]);
+    let error = String::from_utf8_lossy(&changed.stderr);
+    assert!(
+        !changed.status.success() && error.contains("only applies to a new cluster"),
+        "{error}"
+    );
+}

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use chatty_core::io::Guests;
 use chatty_core::session::ServerAddr;
 use chatty_net::pki::SERVER_VALIDITY;
 use clap::{Args, Parser, Subcommand};
@@ -43,8 +44,12 @@ enum Command {
         /// The port of the first one, the others follow; fixed on first use [default: 7400].
         #[arg(long, value_name = "BASE", value_parser = clap::value_parser!(u16).range(1..))]
         port: Option<u16>,
+        /// Whether people may join without an invitation, with programs and in the web app; applies on first use
+        /// [default: yes].
+        #[arg(long, value_name = "yes|no", value_parser = guests)]
+        guests: Option<Guests>,
         /// Start only these servers of a cluster that is there, such as s1, and wait only until they answer.
-        #[arg(conflicts_with_all = ["servers", "port"])]
+        #[arg(conflicts_with_all = ["servers", "port", "guests"])]
         names: Vec<String>,
     },
     /// Stop the servers that `up` started. The messages stay.
@@ -56,7 +61,7 @@ enum Command {
     /// Make a cluster: its authority, keys, certificates and every server's configuration.
     ///
     /// A second call repairs what is missing, renews certificates that end within 30 days, and
-    /// changes nothing else.
+    /// changes nothing else. It replaces a missing private key only if that server's data is here, and says so.
     Init(Init),
     /// Give a server whose data is gone a new identity: the others then refuse its old disk for good.
     ///
@@ -230,6 +235,14 @@ impl Validity {
     }
 }
 
+fn guests(text: &str) -> Result<Guests, &'static str> {
+    match text {
+        "yes" => Ok(Guests::Welcome),
+        "no" => Ok(Guests::Refused),
+        _ => Err("use yes or no"),
+    }
+}
+
 fn named(text: &str) -> Result<(String, String), String> {
     let (name, addr) = text.split_once('=').ok_or("use NAME=HOST:PORT, as in s1=10.0.0.1:7400")?;
     Ok((name.to_owned(), addr.to_owned()))
@@ -257,8 +270,8 @@ pub fn main() -> ExitCode {
             reset_password(&nick, dir.as_deref(), config)
         }
         Command::Url { dir } => url(&dir),
-        Command::Up { dir, servers, port, names } if names.is_empty() => {
-            up::up(dir.as_deref(), servers, port).map_err(Into::into)
+        Command::Up { dir, servers, port, guests, names } if names.is_empty() => {
+            up::up(dir.as_deref(), servers, port, guests).map_err(Into::into)
         }
         Command::Up { dir, names, .. } => up::up_only(&names, dir.as_deref()).map_err(Into::into),
         Command::Down { dir } => up::down(dir.as_deref()).map_err(Into::into),

@@ -41,6 +41,11 @@ impl Layout {
         self.authority_dir().join("cluster.toml")
     }
 
+    /// A copy of a server's certificate, so that a backup of the authority's folder is enough to renew it.
+    pub(super) fn issued(&self, name: &Slot) -> PathBuf {
+        self.authority_dir().join(format!("server-{name}.pem"))
+    }
+
     /// Lies there until somebody was told how to own the cluster.
     pub(super) fn untold(&self) -> PathBuf {
         self.authority_dir().join("owner.untold")

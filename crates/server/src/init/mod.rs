@@ -3,6 +3,7 @@
 //!
 //! ```text
 //! DIR/authority/authority.pem, authority.key, cluster.toml   keep these off the servers
+//! DIR/authority/server-s1.pem                                a copy of each server's certificate
 //! DIR/token.key                                              the original of every server's copy
 //! DIR/servers/s1/server.toml, server.pem, server.key, authority.pem, token.key, data/
 //! DIR/client.toml                                            what a client needs to know
@@ -19,6 +20,7 @@ mod plan;
 mod record;
 
 use std::io::Write;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -39,7 +41,7 @@ pub use layout::{Layout, ServerLayout};
 pub use next::next;
 pub(crate) use next::quoted;
 pub use plan::Wanted;
-pub(crate) use plan::{PORT, SERVERS};
+pub(crate) use plan::{PORT, SERVERS, Setup};
 use record::{Record, SlotRecord};
 
 /// What stands in the file that lies there until the owner's link was told.
@@ -94,6 +96,17 @@ pub enum InitError {
     NoAuthority {
         /// Which file.
         file: PathBuf,
+    },
+    /// A certificate is renewed for the public key in the old one, and that is not here.
+    #[error(
+        "{}: the certificate to renew is missing; copy server.pem from {name} to this path and try again",
+        file.display()
+    )]
+    NoCertificate {
+        /// Where it belongs.
+        file: PathBuf,
+        /// Whose it is.
+        name: Slot,
     },
     /// A file cannot be read or written.
     #[error(transparent)]
@@ -198,10 +211,16 @@ impl Cluster {
 /// # Errors
 /// See [`InitError`]. An interrupted call is finished by the next one.
 pub fn init(dir: &Path, wanted: &Wanted) -> Result<Cluster, InitError> {
+    init_with(dir, wanted, Setup::default())
+}
+
+/// The same as [`init`], with another [`Setup`].
+pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Cluster, InitError> {
     let layout = Layout::of(dir);
     let (authority, record) = match Record::load(&layout)? {
         Some(record) => {
             wanted.check_against(dir, &record.servers())?;
+            setup.check_guests(&layout, &record.servers())?;
             (load_authority(&layout)?, record)
         }
         None => {
@@ -222,7 +241,7 @@ pub fn init(dir: &Path, wanted: &Wanted) -> Result<Cluster, InitError> {
         files::write(&layout.token_key(), &text, Readable::ByOwner)?;
     }
     for slot in &record.slots {
-        make_server(&layout, &authority, &record, slot)?;
+        make_server(&layout, &authority, &record, slot, setup)?;
     }
     write_client(&layout, &authority, &record)?;
     open(dir)
@@ -259,6 +278,7 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     record.save(&layout)?;
     let identity = identity(&record, &slot);
     pair::issue(&layout, &authority, &identity)?;
+    pair::save_copy(&layout, &identity.slot)?;
     Ok(identity)
 }
 
@@ -279,6 +299,9 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
     for slot in record.slots.iter().filter(wanted) {
         let server = layout.server(&slot.name);
         let file = server.cert();
+        if !pair::restore_copy(&layout, &slot.name)? {
+            return Err(InitError::NoCertificate { file, name: slot.name.clone() });
+        }
         let old = files::read(&file)?;
         let (identity, _) = identity_of(&old)
             .map_err(|source| InitError::Certificate { file: file.clone(), source })?;
@@ -286,6 +309,7 @@ pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Ide
             return Err(InitError::OtherSlot { file, of: identity.slot, name: slot.name.clone() });
         }
         pair::renew(&server, &authority, &identity, &old, validity)?;
+        pair::save_copy(&layout, &slot.name)?;
         renewed.push(identity);
     }
     Ok(renewed)
@@ -333,13 +357,14 @@ fn make_server(
     authority: &Authority,
     record: &Record,
     slot: &SlotRecord,
+    setup: Setup,
 ) -> Result<(), InitError> {
     let server = layout.server(&slot.name);
     files::make_folder(&server.dir, Readable::ByOwner)?;
     files::make_folder(&server.data(), Readable::ByOwner)?;
     if !server.config().exists() {
         let text = config::template(&slot.name, plan::listen(&slot.addr), &record.servers());
-        files::write(&server.config(), &text, Readable::ByAll)?;
+        files::write(&server.config(), &setup.configure(text), Readable::ByAll)?;
     }
     if !server.authority().exists() {
         files::write(&server.authority(), authority.cert_pem(), Readable::ByAll)?;
@@ -348,11 +373,23 @@ fn make_server(
         let key = files::read(&layout.token_key())?;
         files::write(&server.token_key(), &key, Readable::ByOwner)?;
     }
-    if let Some(note) = pair::mend(layout, authority, &identity(record, slot))? {
+    let newest = identity(record, slot);
+    let is_new = layout.untold().exists();
+    let is_local = slot.addr.parse().is_ok_and(|addr: SocketAddr| addr.ip().is_loopback());
+    let needs_key = is_new || (setup.starts_here && is_local);
+    let note = if !needs_key && pair::is_key_elsewhere(&server, &newest)? {
+        Some(pair::leave_key_elsewhere(layout, &slot.name)?)
+    } else {
+        let old_key = files::read(&server.key()).ok();
+        let note = pair::mend(layout, authority, &newest)?;
+        let is_replaced = !is_new && files::read(&server.key()).ok() != old_key;
+        note.or_else(|| is_replaced.then(|| pair::new_key_note(&server, &slot.name)))
+    };
+    if let Some(note) = note {
         // Printed here because `up` makes clusters by this, too.
         tell(note);
     }
-    Ok(())
+    pair::save_copy(layout, &slot.name)
 }
 
 fn identity(record: &Record, slot: &SlotRecord) -> Identity {

@@ -9,13 +9,14 @@ use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime};
 
+use chatty_core::id::Slot;
 use chatty_net::Identity;
 use chatty_net::pki::{Authority, SERVER_VALIDITY};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
 
-use super::{InitError, Layout, ServerLayout};
+use super::{InitError, Layout, ServerLayout, quoted};
 use crate::config;
 use crate::credentials::identity_of;
 use crate::data_dir;
@@ -56,6 +57,69 @@ pub(super) fn mend(
             aside.with_extension("key").display()
         )
     }))
+}
+
+/// Whether neither the server's private key nor its data is here, as after restoring a backup of the authority. Then
+/// the server either runs elsewhere with its own key, or has lost its data and needs a new identity. A new key helps in
+/// neither case, and certificates renewed for it would not match the key on the server.
+pub(super) fn is_key_elsewhere(
+    server: &ServerLayout,
+    newest: &Identity,
+) -> Result<bool, InitError> {
+    let cert = files::read(&server.cert()).ok();
+    let held = cert.and_then(|cert| identity_of(&cert).ok()).map(|(held, _)| held);
+    let has_data = held.iter().chain([newest]).any(|held| is_of_data(server, held, newest));
+    Ok(!has_data && !files::is_there(&server.key())?)
+}
+
+/// Restores the certificate of such a server, if possible. Returns a note for the operator.
+pub(super) fn leave_key_elsewhere(layout: &Layout, name: &Slot) -> Result<String, InitError> {
+    let renewal = if restore_copy(layout, name)? {
+        "`renew` works without it".to_owned()
+    } else {
+        let file = layout.server(name).cert();
+        format!("before `renew`, copy server.pem from {name} to {}", file.display())
+    };
+    Ok(format!(
+        "{name}: its private key is not here, and no new one was made; {renewal}. If the server has lost its key, \
+         run: chatty-server reissue --dir {} {name}",
+        quoted(layout.dir())
+    ))
+}
+
+/// Tells the operator that a server of an existing cluster was given a new key.
+pub(super) fn new_key_note(server: &ServerLayout, name: &Slot) -> String {
+    format!(
+        "{name} has a new private key. If it runs from another folder, copy both {} and {} there",
+        server.key().display(),
+        server.cert().display()
+    )
+}
+
+/// Updates the authority's copy of a server's certificate.
+pub(super) fn save_copy(layout: &Layout, name: &Slot) -> Result<(), InitError> {
+    let copy = layout.issued(name);
+    match files::read(&layout.server(name).cert()) {
+        Ok(cert) if !files::read(&copy).is_ok_and(|saved| saved == cert) => {
+            Ok(files::write(&copy, &cert, Readable::ByAll)?)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Restores a missing certificate from the authority's copy. Returns whether the server has one now.
+pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitError> {
+    let (server, copy) = (layout.server(name), layout.issued(name));
+    if files::is_there(&server.cert())? {
+        return Ok(true);
+    }
+    // Also without a copy: the operator is told to put the certificate there.
+    files::make_folder(&server.dir, Readable::ByOwner)?;
+    if !files::is_there(&copy)? {
+        return Ok(false);
+    }
+    files::write(&server.cert(), &files::read(&copy)?, Readable::ByAll)?;
+    Ok(true)
 }
 
 /// Whether the data here is of that identity, which the slot has or had.
@@ -141,7 +205,6 @@ mod tests {
     use std::fs;
     use std::os::unix::fs::chown;
 
-    use chatty_core::id::Slot;
     use tempfile::TempDir;
 
     use super::*;

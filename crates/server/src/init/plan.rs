@@ -3,9 +3,10 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
 
+use chatty_core::io::Guests;
 use chatty_core::session::ServerAddr;
 
-use super::InitError;
+use super::{InitError, Layout};
 use crate::config::{self, RawServer};
 
 /// How many servers, when nothing is said.
@@ -72,6 +73,55 @@ impl Wanted {
         let count = u16::try_from(held.len()).ok();
         let asked = Self { count, ..self.clone() }.servers()?;
         if asked == held { Ok(()) } else { differs(format!("servers from port {base_port} on")) }
+    }
+}
+
+/// How the servers are set up: what `up` adds to a plain `init`.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Setup {
+    /// Whether people without an invitation may join, both with programs and in the web app.
+    pub(crate) guests: Option<Guests>,
+    /// Whether the servers are about to be started from this folder, so that each needs its private key here.
+    pub(crate) starts_here: bool,
+}
+
+impl Setup {
+    /// The text of a new configuration, with the guest setting that was asked for.
+    pub(super) fn configure(self, template: String) -> String {
+        let Some(guests) = self.guests else { return template };
+        let line = guests_line(guests);
+        [Guests::Welcome, Guests::Refused].into_iter().fold(template, |text, default| {
+            text.replace(&format!("\n# {}\n", guests_line(default)), &format!("\n{line}\n"))
+        })
+    }
+
+    /// Checks that the existing configurations have the guest setting that was asked for.
+    pub(super) fn check_guests(
+        self,
+        layout: &Layout,
+        held: &[ServerAddr],
+    ) -> Result<(), InitError> {
+        let Some(guests) = self.guests else { return Ok(()) };
+        let files = held.iter().map(|server| layout.server(&server.name).config());
+        for file in files.filter(|file| file.exists()) {
+            let config = config::load(&file)?;
+            if [config.guests, config.web.guests] != [guests; 2] {
+                return Err(InitError::Wanted(format!(
+                    "--guests only applies to a new cluster. To change this one, set {} at the top of {} and in \
+                     its [web] section, do the same for the other servers, and restart them",
+                    guests_line(guests),
+                    file.display()
+                )));
+            }
+        }
+        Ok(())
+    }
+}
+
+const fn guests_line(guests: Guests) -> &'static str {
+    match guests {
+        Guests::Welcome => "guests = \"yes\"",
+        Guests::Refused => "guests = \"no\"",
     }
 }
 

@@ -7,7 +7,7 @@ use tempfile::TempDir;
 use super::*;
 
 fn three() -> Wanted {
-    Wanted { count: Some(3), base_port: Some(7600), named: Vec::new() }
+    Wanted { count: Some(3), base_port: Some(7600), ..Wanted::default() }
 }
 
 fn named(servers: &[(&str, &str)]) -> Wanted {
@@ -220,4 +220,25 @@ fn parts_of_another_cluster_are_told_before_anything_is_made() {
         assert!(error.contains("cluster.toml or take another folder"), "{error}");
         assert_eq!(contents(dir.path()), before);
     }
+}
+
+#[test]
+fn the_guest_setting_of_a_new_cluster_covers_programs_and_the_web_app() {
+    use chatty_core::io::Guests;
+
+    let dir = TempDir::new().unwrap();
+    let set_up = |guests| init_with(dir.path(), &three(), Setup { guests, starts_here: true });
+    let cluster = set_up(Some(Guests::Refused)).unwrap();
+    for server in &cluster.servers {
+        let config = config::load(&cluster.layout.server(&server.name).config()).unwrap();
+        assert_eq!([config.guests, config.web.guests], [Guests::Refused; 2]);
+    }
+    let before = contents(dir.path());
+
+    set_up(Some(Guests::Refused)).unwrap();
+    set_up(None).unwrap();
+    let error = set_up(Some(Guests::Welcome)).unwrap_err().to_string();
+
+    assert!(error.contains("set guests = \"yes\" at the top of"), "{error}");
+    assert_eq!(contents(dir.path()), before);
 }

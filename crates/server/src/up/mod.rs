@@ -23,12 +23,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use chatty_core::io::Guests;
 use chatty_core::session::ServerAddr;
 use rustix::process::Signal;
 
 use crate::file_owner::as_owner_of;
 use crate::files::{self, FileError, Readable};
-use crate::init::{self, Cluster, Layout, PORT, SERVERS, Wanted};
+use crate::init::{self, Cluster, Layout, PORT, SERVERS, Setup, Wanted};
 use crate::say::{say, tell};
 
 use ask::Seen;
@@ -46,14 +47,19 @@ const STOP_LIMIT: Duration = Duration::from_secs(10);
 const LOOK: Duration = Duration::from_millis(20);
 
 /// Makes the cluster on first use, starts what is not running, waits until all servers are linked to each
-/// other, and prints how to go on. `dir` is as the user named it; `count` and `port` are for a new cluster,
+/// other, and prints how to go on. `dir` is as the user named it; `count`, `port` and `guests` are for a new cluster,
 /// and must fit one that is there.
 ///
 /// # Errors
 /// See [`UpError`]. Servers that did start go on: two of three are enough to talk.
-pub fn up(dir: Option<&Path>, count: Option<u16>, port: Option<u16>) -> Result<(), UpError> {
+pub fn up(
+    dir: Option<&Path>,
+    count: Option<u16>,
+    port: Option<u16>,
+    guests: Option<Guests>,
+) -> Result<(), UpError> {
     let folder = place::folder(dir)?;
-    let cluster = make(&folder, count, port)?;
+    let cluster = make(&folder, count, port, guests)?;
     if let Some(other) = cluster.servers.iter().find(|server| !place::is_here(&server.addr)) {
         return Err(UpError::Elsewhere { name: other.name.clone(), addr: other.addr.clone() });
     }
@@ -107,7 +113,12 @@ fn is_new(dir: &Path) -> Result<bool, UpError> {
 }
 
 /// The cluster in the folder. A new one is made only if its ports are free: it keeps them for good.
-fn make(dir: &Path, count: Option<u16>, port: Option<u16>) -> Result<Cluster, UpError> {
+fn make(
+    dir: &Path,
+    count: Option<u16>,
+    port: Option<u16>,
+    guests: Option<Guests>,
+) -> Result<Cluster, UpError> {
     let is_new = is_new(dir)?;
     let (mut count, mut base_port) = (count, port);
     if is_new {
@@ -122,7 +133,7 @@ fn make(dir: &Path, count: Option<u16>, port: Option<u16>) -> Result<Cluster, Up
         // One spelling, since processes are found by it.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "finding"))?;
         let _turn = server::turn(&dir, File::open(&dir))?;
-        Ok(init::init(&dir, &wanted)?)
+        Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true })?)
     })?;
     if is_new {
         tell(format!("made a cluster in {}", cluster.layout.dir().display()));
