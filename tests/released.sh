@@ -1,49 +1,52 @@
 #!/usr/bin/env bash
-# Keeps a released version for the tests: see --help.
+# Records a release, or a sample of a data format, for the compatibility tests: see --help.
 set -euo pipefail
 
-format=
-if [[ ${1-} == --format && $# -ge 2 ]]; then
-  format=$2
-  shift 2
-fi
-if [[ ${format:-3} != 3 || ${1-} != /* || ! -x ${1-}/chatty || ! -x ${1-}/chatty-server ]]; then
+usage() {
   cat <<'TEXT'
-Keeps a released version, or data of a format, in tests/released, where tests/tests/released*.rs hold
-today's programs against it.
+Records a release, or a sample of a data format, in tests/released. The tests in tests/tests/released.rs
+check today's programs against these recordings.
 
-usage: tests/released.sh [--format 3] /FOLDER   with the programs chatty and chatty-server
+usage: tests/released.sh --release COMMIT /FOLDER
+       tests/released.sh --format N /FOLDER
 
-  programs.tar.xz   the two programs, without their symbols
-  data.tar.xz       what they leave on disks: a cluster of three servers, each with its data, the
-                    accounts of its people, an outbox with lines under way, a backup
-  told.jsonl        what they said of it: who asked what, and each object that was printed
-  obeys.txt         the version of its servers, and which features they know, by the sources here: what is
-                    added later waits until all servers have a newer one
+/FOLDER holds the programs chatty and chatty-server. They play a scene from this script on three servers,
+which produces two files:
 
-With --format 3 it keeps only what that format added, and no programs:
+  SCENE.tar.xz   the servers' data folders, the users' accounts, a backup, and any outbox
+  SCENE.jsonl    queries, with the objects that they printed or the reason why they were refused
 
-  format-3.tar.xz   a cluster of three servers, with something of each kind that features keep
-  format-3.jsonl    what was said of it, and what was refused because of it
-  obeys.txt         as above, since data of that format may be in use
+--release writes to tests/released/COMMIT: the stripped programs as programs.tar.xz, the scene `data`, and
+the scene `format-N` of each format that the commit knows. Add it to `Release` in tests/src/released.rs.
 
-Run it once for each release and for each format, in the release's checkout, on the architecture that the
-tests run on. It takes half a minute and the ports 7900 to 7902.
+--format writes only the scene `format-N`, to tests/released. For a new format, add a function
+scene_format_N to this script and a variant to `Kept` in tests/src/released.rs.
+
+Both update tests/released/obeys.txt: the newest server version that may be in use, and its features.
+Run this on the architecture that the tests run on. It takes a minute and uses the ports 7900 to 7902.
 TEXT
-  [[ ${1-} == --help ]] && exit
+}
+
+if [[ ${1-} == --help ]]; then
+  usage
+  exit
+fi
+if [[ $# != 3 || ! $1 =~ ^--(release|format)$ || $3 != /* || ! -x $3/chatty || ! -x $3/chatty-server ]]; then
+  usage >&2
   exit 2
 fi
 
-kept=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)/released
+tests=$(cd -- "$(dirname -- "${BASH_SOURCE[0]}")" && pwd)
+kept=$tests/released
 work=$(mktemp -d)
 trap 'kill -KILL "${pids[@]}" 2>/dev/null || true; rm -rf "$work"' EXIT
 pids=()
-mkdir "$work/programs" "$work/data"
+mkdir "$work/programs"
 mkfifo "$work/lines"
-strip -o "$work/programs/chatty" "$1/chatty"
-strip -o "$work/programs/chatty-server" "$1/chatty-server"
-cd "$work/data"
-export XDG_STATE_HOME=$PWD/state
+strip -o "$work/programs/chatty" "$3/chatty"
+strip -o "$work/programs/chatty-server" "$3/chatty-server"
+
+# ── what scenes are made of ──────────────────────────────────────────────────────────────────────
 
 server() { "$work/programs/chatty-server" "$@" >&2; }
 at=() # the server that is asked, if it matters
@@ -141,25 +144,73 @@ end_all() {
   wait "${pids[3]}" || true
   pids=()
 }
-pack() { # FOLDER NAME
-  tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C "$work/$1" -c . |
-    xz --x86 --lzma2=preset=9e,nice=273 >"$kept/$2.tar.xz"
-}
-# By the sources here.
-note_obeyed() {
-  local core=$kept/../../crates/core/src
+back_up() { server backup --config cluster/servers/s1/server.toml --out "$PWD/backup"; }
+
+# ── scenes ───────────────────────────────────────────────────────────────────────────────────────
+
+# A scene starts with three empty, running servers. It writes its queries to $work/told.jsonl and ends the servers.
+
+# Everything that the first release could do.
+scene_data() {
   {
-    sed -n 's/^pub const \(SERVER_MINOR\): u16 = \(.*\);$/\1 = \2/p' "$core/wire/frame.rs"
-    sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p' "$core/chat/features/mod.rs"
-  } >"$kept/obeys.txt"
+    as ann join lobby
+    as ann topic lobby 'Tea at five ☕'
+    as bob join lobby
+    as carl join lobby
+    as ann op lobby bob
+    for i in {1..20}; do
+      printf 'line %s\n' "$i" | as ann --server s1 send lobby --stdin
+      as bob --server s2 send lobby "answer $i"
+    done
+    as carl --server s3 send lobby $'two\nlines, a tab\t, and żółć 漢字 🎉'
+    as carl send lobby "$(printf 'long %.0s' {1..800})"
+    as bob kick lobby carl 'too long'
+    as carl nick karl
+    as ann dm bob 'between us'
+    as bob dm ann 'nobody else reads this'
+    # A second run of a server, and with it a second log.
+    stop 2
+    as ann send lobby 'while s2 is away'
+    start 2
+    agree
+    as bob --server s2 send lobby 's2 is back'
+    as bob join tips
+    as bob keep tips --messages 3
+    for i in {1..3}; do as bob send tips "tip $i"; done
+  } >/dev/null
+  agree
+
+  # Lines that the servers take after their writer is gone: the outbox does not know of it.
+  begin_talk
+  says 'heard' '"line":1,.*"replicated"'
+  kill -STOP "${pids[@]}"
+  says 'under way 1' '"upto":2}'
+  says 'under way 2' '"upto":3}'
+  cut_short
+  kill -CONT "${pids[@]}"
+  until as bob history lobby | grep -q 'under way 2'; do sleep 0.05; done
+  agree
+
+  back_up
+  {
+    told ann history lobby --last 1000
+    told ann history @bob --last 1000
+    told bob history tips --last 1000
+    told ann who lobby
+    told ann topic lobby
+    told ann rooms
+  } >"$work/told.jsonl"
+
+  end_all
+  # Lines that no server has seen.
+  begin_talk
+  says 'nobody listens 1' '"upto":1}'
+  says 'nobody listens 2' '"upto":2}'
+  cut_short
 }
 
-mkdir -p "$kept"
-server init --dir cluster --servers 3 --base-port 7900
-for i in 1 2 3; do start "$i"; done
-agree
-
-if [[ $format == 3 ]]; then
+# One of each kind of state that format 3 added.
+scene_format_3() {
   at=(--server s1) # it has heard of all that is asked of it
   {
     "$work/programs/chatty-server" owner --dir cluster | as ann own
@@ -205,6 +256,7 @@ if [[ $format == 3 ]]; then
     start 2
   } >/dev/null
   agree
+  back_up
   {
     told ann pins lobby
     told ann history lobby --last 1000
@@ -229,71 +281,61 @@ if [[ $format == 3 ]]; then
     told carl accept "$link"
   } >"$work/told.jsonl"
   end_all
+}
+
+# ── recording ────────────────────────────────────────────────────────────────────────────────────
+
+pack() { # FOLDER ARCHIVE
+  tar --sparse --sort=name --owner=0 --group=0 --numeric-owner -C "$1" -c . |
+    xz --x86 --lzma2=preset=9e,nice=273 >"$2"
+}
+
+has_scene() { declare -F "scene_${1/-/_}" >/dev/null; }
+
+record() { # SCENE FOLDER
+  local i
+  mkdir -p "$work/$1" "$2"
+  cd "$work/$1"
+  export XDG_STATE_HOME=$PWD/state
+  at=()
+  server init --dir cluster --servers 3 --base-port 7900
+  for i in 1 2 3; do start "$i"; done
+  agree
+  "scene_${1/-/_}"
   rm -f cluster/servers/*/data/control.sock
-  pack data format-3
-  mv "$work/told.jsonl" "$kept/format-3.jsonl"
-  note_obeyed
-  exit
+  pack . "$2/$1.tar.xz"
+  mv "$work/told.jsonl" "$2/$1.jsonl"
+}
+
+# Prints a source file of the core: that of the release, or else the one in this checkout.
+core_source() { # FILE
+  if [[ -n $release ]]; then
+    git -C "$tests" show "$release:crates/core/src/$1"
+  else
+    cat "$tests/../crates/core/src/$1"
+  fi
+}
+
+release=
+[[ $1 != --release ]] || release=$2
+version=$(core_source wire/frame.rs | sed -n 's/^pub const SERVER_MINOR: u16 = \(.*\);$/\1/p')
+
+if [[ -n $release ]]; then
+  record data "$kept/$release"
+  for ((format = 1; format <= version; format++)); do
+    if has_scene "format-$format"; then record "format-$format" "$kept/$release"; fi
+  done
+  pack "$work/programs" "$kept/$release/programs.tar.xz"
+elif has_scene "format-$2"; then
+  record "format-$2" "$kept"
+else
+  echo "there is no scene for format $2: add a function scene_format_$2 to $0" >&2
+  exit 2
 fi
 
-{
-  as ann join lobby
-  as ann topic lobby 'Tea at five ☕'
-  as bob join lobby
-  as carl join lobby
-  as ann op lobby bob
-  for i in {1..20}; do
-    printf 'line %s\n' "$i" | as ann --server s1 send lobby --stdin
-    as bob --server s2 send lobby "answer $i"
-  done
-  as carl --server s3 send lobby $'two\nlines, a tab\t, and żółć 漢字 🎉'
-  as carl send lobby "$(printf 'long %.0s' {1..800})"
-  as bob kick lobby carl 'too long'
-  as carl nick karl
-  as ann dm bob 'between us'
-  as bob dm ann 'nobody else reads this'
-  # A second run of a server, and with it a second log.
-  stop 2
-  as ann send lobby 'while s2 is away'
-  start 2
-  agree
-  as bob --server s2 send lobby 's2 is back'
-  as bob join tips
-  as bob keep tips --messages 3
-  for i in {1..3}; do as bob send tips "tip $i"; done
-} >/dev/null
-agree
-
-# Lines that the servers take after their writer is gone: the outbox does not know of it.
-begin_talk
-says 'heard' '"line":1,.*"replicated"'
-kill -STOP "${pids[@]}"
-says 'under way 1' '"upto":2}'
-says 'under way 2' '"upto":3}'
-cut_short
-kill -CONT "${pids[@]}"
-until as bob history lobby | grep -q 'under way 2'; do sleep 0.05; done
-agree
-
-server backup --config cluster/servers/s1/server.toml --out "$PWD/backup"
-{
-  told ann history lobby --last 1000
-  told ann history @bob --last 1000
-  told bob history tips --last 1000
-  told ann who lobby
-  told ann topic lobby
-  told ann rooms
-} >"$work/told.jsonl"
-
-end_all
-# Lines that no server has seen.
-begin_talk
-says 'nobody listens 1' '"upto":1}'
-says 'nobody listens 2' '"upto":2}'
-cut_short
-
-rm -f cluster/servers/*/data/control.sock
-pack programs programs
-pack data data
-mv "$work/told.jsonl" "$kept/told.jsonl"
-note_obeyed
+if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$kept/obeys.txt"))); then
+  {
+    echo "SERVER_MINOR = $version"
+    core_source chat/features/mod.rs | sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
+  } >"$kept/obeys.txt"
+fi

@@ -30,7 +30,7 @@ pub use files::files_below;
 pub use load::Load;
 pub use ports::Ports;
 pub use recorded::{Step, recorded, shows_as_kept, told};
-pub use released::{Kept, Told, released_programs};
+pub use released::{Kept, Release, Told, released_programs};
 pub use server::Server;
 pub use system::{copy_folder, inside};
 pub use terminal::Terminal;

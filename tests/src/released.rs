@@ -12,21 +12,68 @@ use crate::server::Server;
 const BASE_PORT: u16 = 7900;
 const SERVERS: u16 = 3;
 
-/// What an earlier version left.
+/// A release whose programs and data are recorded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Release {
+    /// Commit 2919afb: data format 2.
+    First,
+    /// Commit bc1c0b14: data format 3.
+    Second,
+}
+
+impl Release {
+    /// All releases, oldest first.
+    pub const ALL: [Self; 2] = [Self::First, Self::Second];
+
+    /// The commit, which is also the name of its folder in `tests/released`.
+    pub const fn commit(self) -> &'static str {
+        match self {
+            Self::First => "2919afb",
+            Self::Second => "bc1c0b14",
+        }
+    }
+
+    /// What its programs wrote in the scene `data`.
+    pub const fn data(self) -> Kept {
+        match self {
+            Self::First => Kept::Release,
+            Self::Second => Kept::SecondRelease,
+        }
+    }
+
+    /// Unpacks its programs below `folder`, and returns their folder. Where they can't run, says so and returns `None`.
+    pub fn programs(self, folder: &Path) -> Option<PathBuf> {
+        if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
+            eprintln!("not run here: the released programs are for Linux with glibc on x86_64");
+            return None;
+        }
+        let programs = folder.join(format!("released-{}", self.commit()));
+        unpack(&format!("{}/programs.tar.xz", self.commit()), &programs);
+        Some(programs)
+    }
+}
+
+/// A scene of `tests/released.sh`, as an earlier version played it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kept {
-    /// The released one: all that people did with it.
+    /// Rooms, messages, accounts, an outbox and a backup, written by the first release.
     Release,
-    /// A later one: what format 3 added.
+    /// The same, written by the second release.
+    SecondRelease,
+    /// What format 3 added, written when that format was introduced. It has no backup.
     Format3,
+    /// What format 3 added, written by the second release.
+    SecondReleaseFormat3,
 }
 
 impl Kept {
-    /// The disks, and what was told of them.
-    const fn files(self) -> (&'static str, &'static str) {
+    /// The path of its two files in `tests/released`, without the extension.
+    const fn stem(self) -> &'static str {
         match self {
-            Self::Release => ("data.tar.xz", "told.jsonl"),
-            Self::Format3 => ("format-3.tar.xz", "format-3.jsonl"),
+            Self::Release => "2919afb/data",
+            Self::SecondRelease => "bc1c0b14/data",
+            Self::Format3 => "format-3",
+            Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
         }
     }
 }
@@ -50,7 +97,8 @@ impl Told {
     /// # Panics
     /// If the listing is not as it was written.
     pub fn of(left: Kept) -> Vec<Self> {
-        let listing = std::fs::read_to_string(kept(left.files().1)).expect("a listing");
+        let listing =
+            std::fs::read_to_string(kept(&format!("{}.jsonl", left.stem()))).expect("a listing");
         let words = |value: &Value| value.as_str().expect("a word").to_owned();
         let read = |line| {
             let line: Value = serde_json::from_str(line).expect("JSON");
@@ -83,16 +131,9 @@ fn unpack(archive: &str, to: &Path) {
     assert!(done.status.success(), "{archive}: {}", String::from_utf8_lossy(&done.stderr));
 }
 
-/// The folder with the released programs, unpacked into this one. `None`, and a line that says why,
-/// where they cannot run.
+/// The programs of the first release, which lacks owners, passwords, pins and bans: see [`Release::programs`].
 pub fn released_programs(folder: &Path) -> Option<PathBuf> {
-    if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
-        eprintln!("not run here: the released programs are for Linux with glibc on x86_64");
-        return None;
-    }
-    let programs = folder.join("released");
-    unpack("programs.tar.xz", &programs);
-    Some(programs)
+    Release::First.programs(folder)
 }
 
 impl TestCluster {
@@ -101,7 +142,7 @@ impl TestCluster {
     #[track_caller]
     pub fn kept(left: Kept) -> Self {
         let cluster = Self::down(SERVERS.into());
-        unpack(left.files().0, cluster.folder());
+        unpack(&format!("{}.tar.xz", left.stem()), cluster.folder());
         let dir = cluster.dir();
         let configurations =
             cluster.names().into_iter().map(|s| format!("servers/{s}/server.toml"));
@@ -130,6 +171,12 @@ impl TestCluster {
             .output()
             .expect("chatty-server runs");
         assert!(made.status.success(), "{made:?}");
+        self.run_all_of(programs)
+    }
+
+    /// Runs the servers of this existing cluster with the programs in that folder.
+    #[track_caller]
+    pub fn run_all_of(&self, programs: &Path) -> Vec<Server> {
         let start = |name: &String| self.server(name).with(programs).begun(&[]);
         let running = self.names().iter().map(start).collect();
         self.wait_linked();

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use chatty_tests::{Flow, Kept, Terminal, TestCluster, Told, programs, released_programs, text};
+use chatty_tests::{Flow, Kept, Release, Terminal, TestCluster, Told, programs, text};
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
@@ -22,57 +22,80 @@ fn is_as_then(now: &Value, then: &Value) -> bool {
 /// Asks a server all that the earlier programs were asked.
 #[track_caller]
 fn assert_told_as_then(cluster: &TestCluster, left: Kept, server: &str) {
+    assert_client_is_told_as_then(cluster, left, server, programs());
+}
+
+/// The same with the `chatty` in the folder `client`.
+#[track_caller]
+fn assert_client_is_told_as_then(cluster: &TestCluster, left: Kept, server: &str, client: &Path) {
     for Told { who, asks, told, refused } in Told::of(left) {
         let words: Vec<&str> = asks.iter().map(String::as_str).collect();
-        let person = cluster.person(&who).on(server);
+        let person = cluster.person(&who).on(server).with(client);
         if let Some(why) = refused {
             let now = person.refused(&words);
-            assert!(now.contains(&why), "{who} asks {server}: {asks:?}\n  {why}?\n  {now}");
+            assert!(
+                now.contains(&why),
+                "{left:?}: {who} asks {server}: {asks:?}\n  {why}?\n  {now}"
+            );
             continue;
         }
         let now = person.ok(&words);
         let same = now.len() == told.len() && now.iter().zip(&told).all(|(n, t)| is_as_then(n, t));
-        assert!(same, "{who} asks {server}: {asks:?}\n  then {told:?}\n  now  {now:?}");
+        assert!(same, "{left:?}: {who} asks {server}: {asks:?}\n  then {told:?}\n  now  {now:?}");
     }
 }
 
 /// What the room held when the released version was stopped.
-fn texts_then() -> Vec<String> {
+fn texts_then(release: Release) -> Vec<String> {
     let of_room = |told: &Told| told.asks.get(..2).is_some_and(|asks| asks == ["history", ROOM]);
-    let told =
-        Told::of(Kept::Release).into_iter().find(of_room).expect("the room is in the listing").told;
+    let told = Told::of(release.data())
+        .into_iter()
+        .find(of_room)
+        .expect("the room is in the listing")
+        .told;
     told.iter().map(|message| text(message).to_owned()).collect()
 }
 
 #[test]
 fn every_disk_and_account_of_the_released_version_is_there_as_it_was() {
-    let cluster = TestCluster::kept(Kept::Release);
-    // Each alone: what it tells is on its own disk.
-    for server in cluster.names() {
-        cluster.ok(&["start", &server]);
-        assert_told_as_then(&cluster, Kept::Release, &server);
-        cluster.ok(&["stop", &server]);
-    }
+    for release in Release::ALL {
+        let cluster = TestCluster::kept(release.data());
+        // Each alone: what it tells is on its own disk.
+        for server in cluster.names() {
+            cluster.ok(&["start", &server]);
+            assert_told_as_then(&cluster, release.data(), &server);
+            cluster.ok(&["stop", &server]);
+        }
 
-    cluster.start_all();
-    cluster.wait_converged();
-    cluster.person("ann").ok(&["verify"]);
-    // Karl was called Carl before, and was put out of the room: his account has both.
-    cluster.person("karl").say("tips", "the same karl");
-    let tips = cluster.one_history("tips");
-    assert_eq!(
-        tips.last().map(|tip| (&tip["nick"], text(tip))),
-        Some((&"karl".into(), "the same karl"))
-    );
+        cluster.start_all();
+        cluster.wait_converged();
+        cluster.person("ann").ok(&["verify"]);
+        // Karl was called Carl before, and was put out of the room: his account has both.
+        cluster.person("karl").say("tips", "the same karl");
+        let tips = cluster.one_history("tips");
+        assert_eq!(
+            tips.last().map(|tip| (&tip["nick"], text(tip))),
+            Some((&"karl".into(), "the same karl"))
+        );
+    }
 }
 
 #[test]
 fn every_disk_of_format_3_is_there_as_it_was() {
+    assert_every_disk_of_format_3_opens(Kept::Format3);
+}
+
+#[test]
+fn every_disk_of_format_3_from_the_second_release_opens_complete() {
+    assert_every_disk_of_format_3_opens(Kept::SecondReleaseFormat3);
+}
+
+fn assert_every_disk_of_format_3_opens(sample: Kept) {
     for server in ["s1", "s2", "s3"] {
         // Each alone, and with the accounts as they were: no other server has told them anything since.
-        let cluster = TestCluster::kept(Kept::Format3);
+        let cluster = TestCluster::kept(sample);
         cluster.ok(&["start", server]);
-        assert_told_as_then(&cluster, Kept::Format3, server);
+        assert_told_as_then(&cluster, sample, server);
 
         let ann = cluster.person("ann").on(server);
         let laptop = cluster.folder().join("laptop.id");
@@ -92,25 +115,35 @@ fn every_disk_of_format_3_is_there_as_it_was() {
 
 #[test]
 fn lines_in_an_outbox_of_the_released_version_are_said_once() {
-    let cluster = TestCluster::kept(Kept::Release);
-    cluster.start_all();
-    let file = cluster.folder().join("ann.outbox");
+    for release in Release::ALL {
+        let cluster = TestCluster::kept(release.data());
+        cluster.start_all();
+        let file = cluster.folder().join("ann.outbox");
 
-    let told = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
+        let told = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
 
-    // Two were taken before their writer was killed, and two were heard by nobody.
-    let left = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
-    let resent: BTreeSet<_> = told.iter().filter(|o| o["type"] == "resent").map(text).collect();
-    assert_eq!(resent, BTreeSet::from(left), "{told:?}");
-    let wanted = [texts_then(), left[2..].iter().map(|line| (*line).to_owned()).collect()].concat();
-    let history = cluster.one_history(ROOM);
-    assert_eq!(history.iter().map(text).collect::<Vec<_>>(), wanted);
-    assert_eq!(history.last().map(|line| &line["nick"]), Some(&"ann".into()));
+        // Two were taken before their writer was killed, and two were heard by nobody.
+        let left = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
+        let resent: BTreeSet<_> = told.iter().filter(|o| o["type"] == "resent").map(text).collect();
+        assert_eq!(resent, BTreeSet::from(left), "{told:?}");
+        let wanted =
+            [texts_then(release), left[2..].iter().map(|line| (*line).to_owned()).collect()]
+                .concat();
+        let history = cluster.one_history(ROOM);
+        assert_eq!(history.iter().map(text).collect::<Vec<_>>(), wanted);
+        assert_eq!(history.last().map(|line| &line["nick"]), Some(&"ann".into()));
+    }
 }
 
 #[test]
 fn a_backup_of_the_released_version_fills_a_cluster_that_lost_all_disks() {
-    let cluster = TestCluster::kept(Kept::Release);
+    for sample in [Kept::Release, Kept::SecondRelease, Kept::SecondReleaseFormat3] {
+        assert_backup_restores(sample);
+    }
+}
+
+fn assert_backup_restores(sample: Kept) {
+    let cluster = TestCluster::kept(sample);
     for server in cluster.names() {
         std::fs::remove_dir_all(cluster.server(&server).data()).expect("a disk to lose");
     }
@@ -126,7 +159,26 @@ fn a_backup_of_the_released_version_fills_a_cluster_that_lost_all_disks() {
     cluster.start_all();
     cluster.wait_converged();
     for server in cluster.names() {
-        assert_told_as_then(&cluster, Kept::Release, &server);
+        assert_told_as_then(&cluster, sample, &server);
+    }
+}
+
+#[test]
+fn todays_client_works_with_released_servers_and_released_clients_with_todays() {
+    let samples = [
+        (Release::First, Kept::Release),
+        (Release::Second, Kept::SecondRelease),
+        (Release::Second, Kept::SecondReleaseFormat3),
+    ];
+    for (release, sample) in samples {
+        let cluster = TestCluster::kept(sample);
+        let Some(released) = release.programs(cluster.folder()) else { return };
+        let servers = cluster.run_all_of(&released);
+        assert_told_as_then(&cluster, sample, "s1");
+
+        drop(servers);
+        cluster.start_all();
+        assert_client_is_told_as_then(&cluster, sample, "s2", &released);
     }
 }
 
@@ -137,9 +189,9 @@ fn program_of(cluster: &TestCluster, server: &str) -> PathBuf {
 
 /// People of both versions talk for so long before released servers are replaced, while they are, and for
 /// so long afterwards. Nobody misses or repeats a line.
-fn replaced_one_by_one(talk: Duration) {
+fn replaced_one_by_one(release: Release, talk: Duration) {
     let cluster = TestCluster::down(3);
-    let Some(released) = released_programs(cluster.folder()) else { return };
+    let Some(released) = release.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);
     let today = programs().canonicalize().expect("they are built");
 
@@ -197,7 +249,12 @@ fn replaced_one_by_one(talk: Duration) {
 
 #[test]
 fn released_servers_are_replaced_one_by_one_under_load_and_nobody_misses_or_repeats_a_line() {
-    replaced_one_by_one(Duration::ZERO);
+    replaced_one_by_one(Release::Second, Duration::ZERO);
+}
+
+#[test]
+fn servers_of_the_first_release_are_upgraded_one_by_one_under_load() {
+    replaced_one_by_one(Release::First, Duration::ZERO);
 }
 
 mod long {
@@ -205,6 +262,11 @@ mod long {
 
     #[test]
     fn released_servers_are_replaced_in_the_middle_of_two_minutes_of_talk() {
-        replaced_one_by_one(Duration::from_secs(60));
+        replaced_one_by_one(Release::Second, Duration::from_secs(60));
+    }
+
+    #[test]
+    fn servers_of_the_first_release_are_upgraded_during_two_minutes_of_load() {
+        replaced_one_by_one(Release::First, Duration::from_secs(60));
     }
 }
