@@ -140,7 +140,7 @@ export function App({ talk, leave, isNewOwner = false }: Props) {
           />
         )}
         <Trouble standing={standing} sinceMs={outage} />
-        {screen.offers_password && (
+        {screen.offers_password && !(standing !== "connected" && "closed" in standing) && (
           <PasswordOffer isOwner={isOwner} onAccept={() => setOpen({ what: "account" })} />
         )}
         {hasOffer && <Offer onDone={() => setOffer(false)} />}
