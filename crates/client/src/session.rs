@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use chatty_core::client::{Answer, ClientEvent, Input, Output};
 use chatty_core::time::Time;
-use chatty_view::{Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view};
+use chatty_view::{
+    AccountState, Action, EntryId, Notification, Snapshot, View, Viewport, Visibility, view,
+};
 
 use crate::chat::account::Account;
 use crate::chat::accounts::device_name;
@@ -161,6 +163,11 @@ impl ViewSession {
     /// Everything that a front end draws.
     pub fn snapshot(&self, viewport: &Viewport) -> Snapshot {
         self.driver.machine().snapshot(viewport)
+    }
+
+    /// The results of [`Action::Account`] requests.
+    pub fn account(&self) -> &AccountState {
+        self.driver.machine().account()
     }
 
     /// The composer's text.

@@ -58,6 +58,20 @@ fn the_jump_dialog_asks_before_it_creates_a_room() {
 }
 
 #[test]
+fn the_jump_dialog_completes_a_room_that_the_user_has_not_joined() {
+    let cluster = TestCluster::up(1);
+    let bob = cluster.person("bob");
+    bob.ok(&["join", "galley"]);
+    let ann = opened(&cluster.person("ann"));
+    ann.press("C-k");
+    ann.types("gal");
+    ann.shows("› join #galley");
+    ann.press("Enter");
+    ann.shows("Say something in galley");
+    assert_eq!(rooms(&bob), ["galley", "lobby"]);
+}
+
+#[test]
 fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));

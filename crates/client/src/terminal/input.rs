@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use chatty_core::event::Rank;
 use chatty_view::grammar::{Said, parse};
-use chatty_view::{Action, ConversationId, Snapshot, Visibility};
+use chatty_view::{AccountAction, Action, ConversationId, Snapshot, Visibility};
 use crossterm::event::{Event, KeyCode, KeyEvent};
 
 use super::clear::Cleared;
@@ -128,6 +128,9 @@ impl Session {
             Do::Help => self.help = Some(Help::commands(rank_in_front(screen))),
             Do::Sides => self.turn_sides(screen)?,
             Do::Jump(key) => {
+                if key == jump::JumpKey::Open {
+                    self.view.act(Action::Account(AccountAction::LoadDirectory));
+                }
                 if let Some(act) = jump::on_key(&mut self.jump, key, &screen.conversations) {
                     self.view.act(act);
                 }

@@ -1,6 +1,6 @@
 //! Ctrl-K: typed letters narrow all conversations down to the one that is meant.
 
-use chatty_view::{Action, ConversationId, ConversationSummary};
+use chatty_view::{Action, ConversationId, ConversationSummary, DirectoryRoom};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::editor::{Edited, Editor};
@@ -54,6 +54,8 @@ pub struct Jump {
     /// The conversations as they were when a letter was typed last. Whoever has chosen a row does not go elsewhere because
     /// somebody calls meanwhile.
     list: Vec<ConversationSummary>,
+    /// All rooms that the user can see, joined or not.
+    directory: Vec<DirectoryRoom>,
 }
 
 /// A row of the list.
@@ -61,6 +63,8 @@ pub struct Jump {
 pub enum Row<'a> {
     /// A conversation.
     Known(&'a ConversationSummary),
+    /// "Join #name": an existing room that the user has not joined.
+    Unjoined(&'a str),
     /// "Join or create #name": there is no conversation of that name.
     Room(String),
     /// "Write to @name": the same of a person.
@@ -126,8 +130,24 @@ impl Jump {
         if list.len() <= self.list.len() {
             return;
         }
+        self.keeping_mark(|jump| jump.list = list.to_vec());
+    }
+
+    /// Takes in the room directory, which loads after the dialog opens. The mark stays on a row that the user chose.
+    pub fn learn_directory(&mut self, rooms: &[DirectoryRoom]) {
+        if self.directory == rooms {
+            return;
+        }
+        if self.is_selected {
+            self.keeping_mark(|jump| jump.directory = rooms.to_vec());
+        } else {
+            self.directory = rooms.to_vec();
+        }
+    }
+
+    fn keeping_mark(&mut self, change: impl FnOnce(&mut Self)) {
         let marked = self.choice();
-        self.list = list.to_vec();
+        change(self);
         let at = self.rows().into_iter().position(|row| Some(row.choice()) == marked);
         self.at = at.unwrap_or_default();
     }
@@ -168,12 +188,24 @@ impl Jump {
             }
         }
         found.sort_by(|(a, _), (b, _)| a.cmp(b));
-        let is_there = found.first().is_some_and(|((fit, ..), _)| *fit == Fit::Whole);
+        let is_joined = |room: &DirectoryRoom| {
+            self.list.iter().any(|entry| entry.id == ConversationId::Room(room.id))
+        };
+        let mut unjoined: Vec<(Fit, &str)> = (self.directory.iter())
+            .filter(|_| mark != "@" && !name.is_empty())
+            .filter_map(|room| Some((fit(&room.name.to_lowercase(), &letters)?, room)))
+            .filter(|(_, room)| !is_joined(room))
+            .map(|(fit, room)| (fit, room.name.as_str()))
+            .collect();
+        unjoined.sort_unstable();
+        let is_there = found.first().is_some_and(|((fit, ..), _)| *fit == Fit::Whole)
+            || unjoined.first().is_some_and(|(fit, _)| *fit == Fit::Whole);
         let new = (!is_there && !name.is_empty()).then(|| match mark {
             "@" => Row::Person(name.to_owned()),
             _ => Row::Room(name.to_owned()),
         });
-        found.into_iter().map(|(_, entry)| Row::Known(entry)).chain(new).collect()
+        let known = found.into_iter().map(|(_, entry)| Row::Known(entry));
+        known.chain(unjoined.into_iter().map(|(_, name)| Row::Unjoined(name))).chain(new).collect()
     }
 
     fn choice(&self) -> Option<Action> {
@@ -186,6 +218,7 @@ impl Row<'_> {
     fn choice(self) -> Action {
         match self {
             Self::Known(entry) => Action::Open(entry.id),
+            Self::Unjoined(name) => Action::OpenByName(name.to_owned()),
             Self::Room(name) => Action::OpenByName(name),
             Self::Person(name) => Action::OpenByName(format!("@{name}")),
         }
@@ -258,6 +291,7 @@ mod tests {
         let open = open(letters).unwrap();
         let short = |row| match row {
             Row::Known(entry) => entry.name.clone(),
+            Row::Unjoined(name) => format!("unjoined #{name}"),
             Row::Room(name) => format!("join #{name}"),
             Row::Person(name) => format!("write to @{name}"),
         };
@@ -335,6 +369,22 @@ mod tests {
             assert_eq!(on_key(&mut jump, second, &list()), None, "an edit asks again");
             assert_eq!(on_key(&mut jump, JumpKey::Go, &list()), create);
         }
+    }
+
+    #[test]
+    fn rooms_from_the_directory_follow_joined_ones_and_are_joined_with_one_enter() {
+        let directory = [(1, "deck"), (9, "den")]
+            .map(|(id, name)| fixture!(DirectoryRoom { id: RoomId::new(id), name: name.into() }));
+        let with_directory = |letters| {
+            let mut jump = open(letters);
+            jump.as_mut().unwrap().learn_directory(&directory);
+            jump
+        };
+        let some = with_directory("#de").unwrap();
+        assert_eq!(some.rows()[2..], [Row::Unjoined("den"), Row::Room("de".into())]);
+        assert_eq!(with_directory("@den").unwrap().rows(), [Row::Person("den".into())]);
+        let joined = on_key(&mut with_directory("Den"), JumpKey::Go, &list());
+        assert_eq!(joined, Some(Action::OpenByName("den".into())));
     }
 
     #[test]

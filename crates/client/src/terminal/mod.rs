@@ -320,6 +320,7 @@ impl Session {
         }
         if let Some(jump) = &mut self.jump {
             jump.learn(&screen.conversations);
+            jump.learn_directory(&self.view.account().directory.rooms);
         }
         let jump = self.jump.as_ref().map(own::Jump::of);
         let (width, rows_max) = (draw::box_width(area, &screen, self.sides), BOX_ROWS);

@@ -86,6 +86,7 @@ impl Jump {
                 let label = format!("{mark}{}", entry.name);
                 Found { label, unread: entry.unread, calls: entry.mentions }
             }
+            Row::Unjoined(name) => Found { label: format!("join #{name}"), ..Found::default() },
             Row::Room(name) => {
                 let is_asking = open.is_selected() && open.at() + 1 == open.rows().len();
                 let prompt = if is_asking { "Press Enter to " } else { "" };
