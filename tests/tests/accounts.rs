@@ -192,3 +192,13 @@ fn a_terminal_offers_to_log_in_under_a_taken_name_and_a_script_gets_a_new_accoun
     let nicks: Vec<&str> = history.iter().filter_map(|message| message["nick"].as_str()).collect();
     assert!(nicks[0] == "ann" && nicks[1].starts_with("ann~"), "{nicks:?}");
 }
+
+#[test]
+fn a_terminal_offers_a_guest_a_password_after_their_first_message() {
+    let cluster = TestCluster::up(1);
+    let terminal = Terminal::start(&cluster.person("ann"));
+    terminal.shows("Say something in lobby");
+    assert!(!terminal.screen().contains("/register"));
+    terminal.says("Hello.");
+    terminal.shows("/register ann");
+}

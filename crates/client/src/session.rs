@@ -74,6 +74,7 @@ pub struct ViewSession {
     drafts: Option<Drafts>,
     /// Whether there is a file of what was said and is not safe yet.
     has_outbox: bool,
+    has_offered_password: bool,
     /// What [`View::renewals`] said when the account was kept under all its names.
     renewals: u64,
 }
@@ -142,7 +143,7 @@ impl ViewSession {
         if let Some(outbox) = outbox {
             driver = driver.with_outbox(outbox);
         }
-        Ok(Self { driver, account, drafts, has_outbox, renewals: 0 })
+        Ok(Self { driver, account, drafts, has_outbox, has_offered_password: false, renewals: 0 })
     }
 
     /// Handles something that the user did.
@@ -153,6 +154,22 @@ impl ViewSession {
     /// Shows a text to the user alone, in the active conversation.
     pub fn show_info(&mut self, text: String) {
         self.driver.with(|view, _| view.answer(text));
+    }
+
+    /// Suggests `/register` to a guest who has sent a message or owns the chat, once per session. Call it after each
+    /// update.
+    pub fn offer_password(&mut self) {
+        let view = self.driver.machine();
+        if self.has_offered_password || !view.should_offer_password() {
+            return;
+        }
+        // A name with a suffix cannot be registered.
+        let name =
+            Some(view.client().called()).filter(|name| !name.contains('~')).unwrap_or("NAME");
+        let text =
+            format!("To keep your account if you lose this computer: /register {name} PASSWORD");
+        self.has_offered_password = true;
+        self.show_info(text);
     }
 
     /// Reports whether the user can see the front end.

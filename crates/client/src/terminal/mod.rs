@@ -236,7 +236,10 @@ impl Session {
                                    match next {
                                        Some(Update::Ended(why)) => return Ok(why),
                                        Some(Update::Notification(call)) => self.call(&call)?,
-                                       Some(Update::Changed) => due = due.max(Due::Soon),
+                                       Some(Update::Changed) => {
+                                           self.view.offer_password();
+                                           due = due.max(Due::Soon);
+                                       }
                                        Some(_) => {}
             None => break,
                                    }
