@@ -79,6 +79,18 @@ fn ctrl_z_leaves_the_terminal_to_the_shell_and_fg_brings_the_session_back() {
     assert_eq!(cluster.person("bob").reads("lobby"), ["Good evening."]);
 }
 
+/// Depends on the release profile: with overflow checks, crossterm panics on these.
+#[test]
+fn reports_with_coordinate_zero_do_not_end_the_session() {
+    let cluster = TestCluster::up(1);
+    let ann = opened(&cluster.person("ann"));
+    // A click in two encodings, and a cursor position.
+    ann.types("\x1b[<0;0;5M\x1b[32;5;0M\x1b[0;0R");
+    ann.says("Good evening.");
+    leave(ann);
+    assert_eq!(cluster.person("bob").reads("lobby"), ["Good evening."]);
+}
+
 #[test]
 fn flags_leave_nothing_behind_when_they_are_erased() {
     let cluster = TestCluster::up(1);
