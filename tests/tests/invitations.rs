@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 
-use chatty_tests::{Person, TestCluster};
+use chatty_tests::{Person, Release, TestCluster};
 use serde_json::{Value, json};
 
 /// Runs `chatty-server owner`. Returns its standard output and standard error.
@@ -94,4 +94,30 @@ fn browser_links_have_the_same_address_whichever_server_creates_them() {
     cluster.ok(&["stop", "s1"]);
     let (for_programs, notes) = owner_command(&cluster);
     assert!(notes.contains(&format!("{address}/#own/{}", secret(&for_programs))), "{notes}");
+}
+
+#[test]
+fn links_of_the_last_release_are_revoked_once_every_server_is_upgraded() {
+    let cluster = TestCluster::down(2);
+    let Some(released) = Release::Second.programs(cluster.folder()) else { return };
+    let _servers = cluster.start_all_of(&released);
+    let ann = owner(&cluster).on("s1");
+    let [pasted, other] = [(); 2].map(|()| ann.ok(&["invite", "--people", "4"]).remove(0));
+    let upgrade = |server: &str| {
+        cluster.ok(&["stop", server]);
+        cluster.ok(&["start", server]);
+        cluster.wait_linked();
+    };
+    let revoke = ["invitations", "--revoke", link(&pasted)];
+    upgrade("s1");
+    let why = ann.refused(&revoke);
+    assert!(why.contains("s2 runs an older version of chatty-server; upgrade it"), "{why}");
+
+    upgrade("s2");
+    ann.ok(&revoke);
+    assert_eq!(preview(&cluster, link(&pasted))["status"], "revoked");
+    assert_eq!(preview(&cluster, link(&other))["status"], "valid");
+    ann.ok(&["invitations", "--revoke-all"]);
+    let why = cluster.person("eve").on("s1").refused(&["accept", link(&other)]);
+    assert!(why.contains("this invitation was revoked"), "{why}");
 }
