@@ -41,11 +41,13 @@ const browser = await chromium.launch({
 /** Each person has a profile of his own. */
 const people = new Map();
 const tabs = [];
+/** The device that new profiles emulate. */
+let device = { viewport: { width: 1280, height: 800 } };
 
 async function profile_of(who) {
   if (!people.has(who)) {
     const profile = await browser.newContext({
-      viewport: { width: 1280, height: 800 },
+      ...device,
       // The page of the cluster moves all the time, and would be drawn 60 times a second.
       reducedMotion: "reduce",
     });
@@ -56,6 +58,9 @@ async function profile_of(who) {
 }
 
 const deeds = {
+  phones() {
+    device = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
+  },
   /** A new tab, by its number. */
   async open(who, address) {
     const tab = await (await profile_of(who)).newPage();
@@ -68,6 +73,8 @@ const deeds = {
   /** A key by its name in the help: `Alt-A`. */
   presses: (tab, key) => tabs[tab].keyboard.press(key.replace("-", "+")),
   clicks: (tab, button) => tabs[tab].getByRole("button", { name: button, exact: true }).click(),
+  taps: (tab, selector) => tabs[tab].locator(selector).click(),
+  reads: (tab, field) => tabs[tab].getByLabel(field, { exact: true }).inputValue(),
   fills: (tab, field, text) => tabs[tab].getByLabel(field, { exact: true }).fill(text),
   /** What the page shows, once that is something else than `before`. */
   look(tab, before) {

@@ -53,6 +53,12 @@ impl Browser {
         Some(Self { driver, answers: RefCell::new(answers), still: RefCell::default() })
     }
 
+    /// Gives every profile that is opened from now on a phone's size and touch screen.
+    #[track_caller]
+    pub fn emulate_phones(&self) {
+        self.does(&json!(["phones"]));
+    }
+
     /// Opens an address in a new tab of this person.
     #[track_caller]
     pub fn open(&self, who: &str, address: &str) -> Page<'_> {
@@ -175,6 +181,18 @@ impl Page<'_> {
     #[track_caller]
     pub fn clicks(&self, button: &str) {
         self.does("clicks", &[button]);
+    }
+
+    /// Clicks on the element that matches a Playwright selector.
+    #[track_caller]
+    pub fn taps(&self, selector: &str) {
+        self.does("taps", &[selector]);
+    }
+
+    /// The text in the field with that label, once the field is there.
+    #[track_caller]
+    pub fn value_of(&self, field: &str) -> String {
+        self.does("reads", &[field]).as_str().expect("a text").to_owned()
     }
 
     /// Fills in the field that is called so.
