@@ -22,7 +22,7 @@ the scene `format-N` of each format that the commit knows. Add it to `Release` i
 --format writes only the scene `format-N`, to tests/released. For a new format, add a function
 scene_format_N to this script and a variant to `Kept` in tests/src/released.rs.
 
-Both update tests/released/obeys.txt: the newest server version that may be in use, and its features.
+--release also updates tests/released/obeys.txt: the newest released server version, and its features.
 Run this on the architecture that the tests run on. It takes a minute and uses the ports 7900 to 7902.
 TEXT
 }
@@ -283,6 +283,40 @@ scene_format_3() {
   end_all
 }
 
+scene_format_4() {
+  at=(--server s1) # it has seen everything that it is asked about
+  {
+    "$work/programs/chatty-server" owner --dir cluster | as ann own
+    for nick in ann bob carl; do as "$nick" join lobby; done
+    as ann chat-name 'The Ship'
+    as ann group bob --name bridge
+    as ann send bridge 'crew only'
+    as ann ban lobby carl 'too loud'
+
+    swept=$(as ann invite bridge | grep -o 'chatty://[^"]*')
+    as ann invitations --revoke-all
+    revoked=$(as ann invite bridge | grep -o 'chatty://[^"]*')
+    as ann invitations --revoke "$revoked"
+
+    # Bob's old device is found by the nick `bob`, and the one that used the link by `laptop`.
+    on desk bob register <<<'correct horse'
+    accounts=(state/chatty/*/)
+    reset=$(as ann reset-password bob | grep -o 'chatty://[^"]*')
+    on laptop bob accept "$reset" --identity "${accounts[0]}laptop.id" <<<'battery staple'
+  } >/dev/null
+  agree
+  back_up
+  {
+    told ann chat-name
+    told laptop history bridge
+    told laptop devices
+    refused 'was revoked' carl accept "$swept"
+    refused 'was revoked' carl accept "$revoked"
+    refused 'with a link from ann' bob rooms
+  } >"$work/told.jsonl"
+  end_all
+}
+
 # ── recording ────────────────────────────────────────────────────────────────────────────────────
 
 pack() { # FOLDER ARCHIVE
@@ -307,31 +341,24 @@ record() { # SCENE FOLDER
   mv "$work/told.jsonl" "$2/$1.jsonl"
 }
 
-# Prints a source file of the core: that of the release, or else the one in this checkout.
-core_source() { # FILE
-  if [[ -n $release ]]; then
-    git -C "$tests" show "$release:crates/core/src/$1"
-  else
-    cat "$tests/../crates/core/src/$1"
+if [[ $1 == --format ]]; then
+  if ! has_scene "format-$2"; then
+    echo "there is no scene for format $2: add a function scene_format_$2 to $0" >&2
+    exit 2
   fi
-}
+  record "format-$2" "$kept"
+  exit
+fi
 
-release=
-[[ $1 != --release ]] || release=$2
+release=$2
+core_source() { git -C "$tests" show "$release:crates/core/src/$1"; }
 version=$(core_source wire/frame.rs | sed -n 's/^pub const SERVER_MINOR: u16 = \(.*\);$/\1/p')
 
-if [[ -n $release ]]; then
-  record data "$kept/$release"
-  for ((format = 1; format <= version; format++)); do
-    if has_scene "format-$format"; then record "format-$format" "$kept/$release"; fi
-  done
-  pack "$work/programs" "$kept/$release/programs.tar.xz"
-elif has_scene "format-$2"; then
-  record "format-$2" "$kept"
-else
-  echo "there is no scene for format $2: add a function scene_format_$2 to $0" >&2
-  exit 2
-fi
+record data "$kept/$release"
+for ((format = 1; format <= version; format++)); do
+  if has_scene "format-$format"; then record "format-$format" "$kept/$release"; fi
+done
+pack "$work/programs" "$kept/$release/programs.tar.xz"
 
 if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$kept/obeys.txt"))); then
   {

@@ -64,6 +64,8 @@ pub enum Kept {
     Format3,
     /// What format 3 added, written by the second release.
     SecondReleaseFormat3,
+    /// What format 4 added, written when that format was introduced.
+    Format4,
 }
 
 impl Kept {
@@ -74,6 +76,7 @@ impl Kept {
             Self::SecondRelease => "bc1c0b14/data",
             Self::Format3 => "format-3",
             Self::SecondReleaseFormat3 => "bc1c0b14/format-3",
+            Self::Format4 => "format-4",
         }
     }
 }

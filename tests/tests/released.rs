@@ -90,6 +90,17 @@ fn every_disk_of_format_3_from_the_second_release_opens_complete() {
     assert_every_disk_of_format_3_opens(Kept::SecondReleaseFormat3);
 }
 
+#[test]
+fn every_disk_of_format_4_opens_complete() {
+    let cluster = TestCluster::kept(Kept::Format4);
+    for server in cluster.names() {
+        cluster.ok(&["start", &server]);
+        assert_told_as_then(&cluster, Kept::Format4, &server);
+        cluster.ok(&["stop", &server]);
+    }
+    assert_backup_restores(Kept::Format4);
+}
+
 fn assert_every_disk_of_format_3_opens(sample: Kept) {
     for server in ["s1", "s2", "s3"] {
         // Each alone, and with the accounts as they were: no other server has told them anything since.
