@@ -232,6 +232,8 @@ fn a_paste_of_100_kb_is_said_whole_and_one_goes_on() {
     let long = vec!["soup"; 20_000].join(" ");
     ann.fills("Message to lobby", &long);
     ann.press("Enter");
+    ann.shows("will be sent as 7 messages");
+    ann.press("Enter");
     ann.says("That was long.");
     ann.shows("ann That was long.\n");
     let said = cluster.person("bob").reads(ROOM).join(" ");
