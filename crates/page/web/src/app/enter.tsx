@@ -1,9 +1,9 @@
-// For somebody who opens the page for the first time, or has to log in again: a name is enough, or a name and its
-// password. If no guests come in, only people with an invitation can give a new name.
+// The first screen for a visitor without an invitation: join as a guest with a name, or log in with a password. Where
+// guests are not allowed, it only offers to log in.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Coming } from "../session";
-import { type Link, letsIn } from "./links";
+import type { Link } from "./links";
 import { Mark } from "./mark";
 
 /** Joining failed because an account has that name. The form then offers to log in. */
@@ -29,7 +29,7 @@ interface Props {
 const nameOf = (typed: string) => typed.trim().replace(/\s+/g, "-");
 
 export function Enter({ link, isShut = false, name: known = "", why = "", come }: Props) {
-  const takesNew = !isShut || letsIn(link);
+  const takesNew = !isShut;
   const [typed, setTyped] = useState(known);
   const [password, setPassword] = useState("");
   const [isKnown, setKnown] = useState(known !== "" || !takesNew);
@@ -119,9 +119,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
 }
 
 function Welcome({ link }: { link: Link | null }) {
-  if (!link || "person" in link) return <>Chat that does not go down.</>;
-  if ("own" in link) return <>Whoever opens this link first owns this chat, and says who comes in.</>;
-  if ("join" in link) return <>You are invited.</>;
+  if (!link || !("room" in link)) return <>Chat that does not go down.</>;
   return (
     <>
       You are invited to{" "}

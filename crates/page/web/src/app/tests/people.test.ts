@@ -14,14 +14,13 @@ declare global {
 
 const chatty = await site();
 
-test("where no guests come in one logs in, unless one has an invitation", async () => {
+test("where guests are not allowed, a visitor without an invitation can only log in", async () => {
   const asked = async (path: string) => {
     const page = await chatty.open(path);
     return page.locator("label small").allTextContents();
   };
   expect(await asked("/?scene=shut")).toEqual(["Your name here", "Password"]);
   expect(await asked("/?scene=shut#deck")).toEqual(["Your name here", "Password"]);
-  expect(await asked("/?scene=shut#join/000038n377")).toEqual(["What shall people call you?"]);
 });
 
 test("a password is no text, and what is wrong with it is told where it is typed", async () => {
@@ -80,7 +79,7 @@ test("the owner frees the name of somebody who is gone", async () => {
 test("among all people, too, the owner frees the names of guests who are away, and no others", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: "bosun about me" }).click();
-  await page.getByRole("button", { name: "The people and rooms here" }).click();
+  await page.getByRole("button", { name: "Manage people and rooms" }).click();
   const free = (nick: string) =>
     page.locator("dialog details", { hasText: nick }).locator("button", { hasText: "Release name" });
   expect([await free("cook").count(), await free("radio").count()]).toEqual([0, 0]);
