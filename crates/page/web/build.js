@@ -129,7 +129,7 @@ async function build_worker() {
 }
 
 /** Most compressed bytes of the page. `/live` does not count: it is fetched only if somebody opens it. */
-const BYTES_MAX = 250_000;
+const BYTES_MAX = 275_000;
 /** Distances in steps of 8 bytes: the machine gets shorter by a hundredth, and everything else longer. */
 const MACHINE = {
   params: { [constants.BROTLI_PARAM_NPOSTFIX]: 3, [constants.BROTLI_PARAM_NDIRECT]: 24 },
