@@ -30,7 +30,9 @@ fn set_up_a_chat(screen: Screen) {
     }
     let cluster = TestCluster::down(3);
     let port = cluster.base_port().to_string();
-    let printed = cluster.ok(&["up", "--port", &port, "--guests", "no"]);
+    let started = cluster.script(&["up", "--port", &port, "--guests", "no"]);
+    let printed = String::from_utf8_lossy(&started.stderr);
+    assert!(started.status.success(), "{printed}");
     let is_owner_link = |word: &&str| word.starts_with("http") && word.contains("#own/");
     let owner_link = printed.split_whitespace().find(is_owner_link).expect("the owner's link");
     let sidebar = |page: &Page<'_>, button: &str| {
@@ -96,7 +98,7 @@ fn set_up_a_chat(screen: Screen) {
     // Reset that password while a server is down.
     cluster.signal("s2", Signal::SIGKILL);
     sidebar(&ann, "ann about me");
-    ann.clicks("The people and rooms here");
+    ann.clicks("Manage people and rooms");
     ann.taps("summary:has-text('bob')");
     ann.clicks("Reset password…");
     ann.clicks("Create reset link");

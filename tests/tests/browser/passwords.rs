@@ -32,7 +32,7 @@ fn the_owner_resets_a_password_and_the_old_browser_says_who_did() {
     let laptop = browser.open("laptop", &address);
     laptop.shows("I have an account");
     ann.clicks("ann about me");
-    ann.clicks("The people and rooms here");
+    ann.clicks("Manage people and rooms");
     ann.shows("Zoë");
     ann.runs("document.querySelectorAll('dialog details').forEach((row) => (row.open = true))");
     ann.clicks("Reset password…");

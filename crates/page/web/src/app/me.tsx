@@ -53,7 +53,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
       <div class="menu">
         <button onClick={does(isAway ? "/back" : "/away")}>{isAway ? "I am back" : "I am away"}</button>
         <button onClick={() => open({ what: "account" })}>My account</button>
-        {talk.affairs().is_owner && <button onClick={() => open("owner")}>The people and rooms here</button>}
+        {talk.affairs().is_owner && <button onClick={() => open("owner")}>Manage people and rooms</button>}
         <Switch
           isOn={isTold}
           isOff={!canNotify()}

@@ -151,7 +151,7 @@ test.each([
   ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
   ["somebody", "/?scene=owner", "cook > Moderate"],
   ["an account", "/?scene=owner", "bosun about me > My account > Change the password"],
-  ["the cluster", "/?scene=owner", "bosun about me > The people and rooms here > stowaway"],
+  ["the cluster", "/?scene=owner", "bosun about me > Manage people and rooms > stowaway"],
 ])("axe finds nothing wrong with %s, light or dark", async (_, path, way) => {
   const page = await chatty.open(path);
   for (const step of way.split(" > ").filter(Boolean)) {
