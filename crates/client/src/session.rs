@@ -79,7 +79,7 @@ pub struct ViewSession {
     renewals: u64,
 }
 
-/// The file of what is half said. It is written aside: nobody waits for a disk while he types.
+/// The drafts file. It is written in the background, so that typing never waits for the disk.
 struct Drafts {
     file: PathBuf,
     writing: Option<JoinHandle<io::Result<()>>>,

@@ -61,7 +61,7 @@ impl Ownership {
     }
 }
 
-/// What a person is told with a link, for a cluster whose web app has that address.
+/// The instructions printed with a link, for a cluster whose web app has that address.
 pub(crate) fn told(link: &Secret, web_address: Option<&str>) -> String {
     let how = match web_address.and_then(|address| for_browsers(link, address)) {
         Some(web) => format!("open it in a browser:\n  {}\nOr type", web.reveal()),

@@ -221,7 +221,7 @@ impl StoredLink {
         postcard::from_bytes(value).ok()
     }
 
-    /// The answer for whoever made it, with a link to each of `places`.
+    /// The response to the link's creator, with a link to each of `places`.
     pub(crate) fn reveal(self, account: AccountId, random: &[u8], places: &[String]) -> ResetLink {
         let target = ResetTarget { name: self.name, account };
         let secret = target.secret(random);
