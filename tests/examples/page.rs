@@ -21,7 +21,7 @@ fn main() -> ExitCode {
 
     let new = (0..TRIES).map(|nth| {
         let ann = browser.open(&format!("ann-{nth}"), &page);
-        ann.fills("What shall people call you?", &format!("ann-{nth}"));
+        ann.fills("Choose a nickname", &format!("ann-{nth}"));
         ann.press("Enter");
         first_line(ann)
     });

@@ -135,7 +135,7 @@ impl Page<'_> {
     /// Gives a name at the door, and waits until one can talk.
     #[track_caller]
     pub fn comes_in(&self, name: &str) {
-        self.fills("What shall people call you?", name);
+        self.fills("Choose a nickname", name);
         self.press("Enter");
         self.shows("▏");
     }
@@ -144,7 +144,7 @@ impl Page<'_> {
     #[track_caller]
     pub fn logs_in(&self, name: &str, password: &str) {
         self.clicks("I have an account");
-        self.fills("Your name here", name);
+        self.fills("Nickname", name);
         self.fills("Password", password);
         self.press("Enter");
         self.shows("▏");

@@ -282,7 +282,7 @@ fn whoever_comes_back_to_a_long_talk_gets_to_its_first_new_line_by_a_click() {
     let ann = browser.open("ann", &cluster.page("s1"));
     ann.comes_in("ann");
     ann.says("/join deck");
-    ann.shows("▏Say something in deck\n");
+    ann.shows("▏Message deck\n");
     let mut talk = cluster.person("bob").flow(ROOM);
     // More than are counted.
     for nth in 0..300 {
@@ -292,7 +292,7 @@ fn whoever_comes_back_to_a_long_talk_gets_to_its_first_new_line_by_a_click() {
     ann.shows("lobby 99+\n");
     ann.says("/join lobby");
     ann.shows("bob 299 bottles\n");
-    ann.clicks("new lines above");
+    ann.clicks("Jump to first unread");
     ann.shows("new\nbob 0 bottles\n");
 }
 
@@ -301,13 +301,13 @@ fn whoever_runs_the_cluster_watches_how_a_server_dies_and_comes_back() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(2);
     let live = browser.open("ann", &format!("{}/live", cluster.page("s1")));
-    live.shows("All is well.");
+    live.shows("All servers are healthy.");
     // The page's own: it asks the next one.
     cluster.ok(&["kill", "s1"]);
-    live.shows("s1 is down. Only s2 answers.");
+    live.shows("s1 is down. Only s2 is running.");
     cluster.ok(&["start", "s1"]);
-    live.shows("s1 is back");
-    live.shows("All is well.");
+    live.shows("s1 is back up");
+    live.shows("All servers are healthy.");
 }
 
 #[test]
@@ -317,16 +317,16 @@ fn an_account_is_kept_with_a_password_and_a_lost_browser_is_out() {
     let lost = browser.open("laptop", &cluster.page("s1"));
     lost.comes_in("ann");
     lost.says("From the laptop.");
-    lost.clicks("ann about me");
+    lost.clicks("ann profile and settings");
     lost.clicks("My account");
-    lost.fills("A new password, of 8 characters or more", PASSWORD);
-    lost.clicks("Keep my account");
-    lost.shows("ann is yours, wherever you log in.");
+    lost.fills("New password (at least 8 characters)", PASSWORD);
+    lost.clicks("Register");
+    lost.shows("You are registered as ann. You can log in from any device.");
 
     let phone = browser.open("phone", &cluster.page("s1"));
     phone.logs_in("ann", PASSWORD);
     phone.shows("ann From the laptop.\n");
-    phone.clicks("ann about me");
+    phone.clicks("ann profile and settings");
     phone.clicks("My account");
     phone.clicks("Log out");
     lost.shows("this device was taken back; log in with the password");
@@ -341,7 +341,7 @@ fn whoever_logs_out_in_one_tab_is_out_in_all() {
     tabs[0].logs_in("ann", PASSWORD);
     tabs[1].reloads(); // where somebody is known by now
     tabs[1].shows("▏");
-    for button in ["ann about me", "My account", "Log out here"] {
+    for button in ["ann profile and settings", "My account", "Log out of this browser"] {
         tabs[0].clicks(button);
     }
     is_missed(&cluster);
@@ -352,8 +352,8 @@ fn where_no_guests_come_in_the_page_asks_newcomers_for_a_link_and_then_for_a_nam
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let bob = browser.open("bob", &cluster.page("s1"));
-    bob.shows("New here? You come in by a link from somebody who is in.");
-    assert!(!bob.screen().contains("What shall people call you?"), "{}", bob.screen());
+    bob.shows("New here? Ask a member for an invitation link.");
+    assert!(!bob.screen().contains("Choose a nickname"), "{}", bob.screen());
 
     let ann = cluster.person("ann");
     ann.ok(&["own", &owner_link(&cluster)]);
@@ -381,5 +381,5 @@ fn a_notification_leads_to_whoever_called_also_when_he_has_another_name_by_now()
     let account = account.and_then(Value::as_str).expect("he is there");
     bob.ok(&["nick", "rob"]);
     let link = format!("{page}/#person/{account}");
-    browser.open("ann", &link).shows("▏Say something in rob\n");
+    browser.open("ann", &link).shows("▏Message rob\n");
 }

@@ -90,14 +90,14 @@ fn set_up_a_chat(screen: Screen) {
     // A guest is offered a password after their first message.
     send(&bob, "Aye.");
     bob.clicks("Set a password");
-    bob.fills("A new password, of 8 characters or more", PASSWORD);
-    bob.clicks("Keep my account");
-    bob.shows("bob is yours");
+    bob.fills("New password (at least 8 characters)", PASSWORD);
+    bob.clicks("Register");
+    bob.shows("You are registered as bob");
     bob.clicks("Close");
 
     // Reset that password while a server is down.
     cluster.signal("s2", Signal::SIGKILL);
-    sidebar(&ann, "ann about me");
+    sidebar(&ann, "ann profile and settings");
     ann.clicks("Manage people and rooms");
     ann.taps("summary:has-text('bob')");
     ann.clicks("Reset password…");
@@ -108,7 +108,7 @@ fn set_up_a_chat(screen: Screen) {
     laptop.clicks("Set password");
     laptop.shows("▏");
     bob.shows("with a link from ann");
-    bob.fills("Your name here", "bob");
+    bob.fills("Nickname", "bob");
     bob.fills("Password", NEW_PASSWORD);
     bob.clicks("Log in");
     bob.shows("▏");

@@ -154,7 +154,7 @@ function compress() {
   console.log(
     `${String(sizes.br).padStart(8)} ${String(sizes.gz).padStart(8)}  bytes without /live, in brotli and in gzip`,
   );
-  if (sizes.br > BYTES_MAX) throw new Error(`the page has ${String(BYTES_MAX)} bytes at most`);
+  if (sizes.br > BYTES_MAX) throw new Error(`the web app may be ${String(BYTES_MAX)} bytes at most`);
 }
 
 if (!options.page) build_machine();

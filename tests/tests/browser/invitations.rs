@@ -28,7 +28,7 @@ fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_l
     ann.clicks("Save name");
     ann.looks("the dialog is closed", |screen| !screen.contains("Name your chat"));
     ann.says("/join club");
-    ann.shows("Say something in club");
+    ann.shows("▏Message club");
     ann.says("/room invited");
     ann.shows("club ◇\n");
     ann.clicks("About club");
@@ -39,7 +39,7 @@ fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_l
     bob.shows("ann invited you to join this chat.");
     bob.shows("The Ship");
     bob.accepts_invitation("bob");
-    bob.shows("▏Say something in club\n");
+    bob.shows("▏Message club\n");
 
     ann.clicks("Revoke");
     ann.clicks("Revoke invitation");
@@ -59,7 +59,7 @@ fn a_link_keeps_its_address_after_a_failover_and_applies_to_a_member_who_logs_in
     let ann = browser.open("ann", &cluster.page("s1"));
     ann.comes_in("ann");
     ann.says("/join club");
-    ann.shows("Say something in club");
+    ann.shows("▏Message club");
     cluster.ok(&["stop", "s1"]);
     ann.clicks("Invite people");
     let link = creates_link(&ann);
@@ -72,7 +72,7 @@ fn a_link_keeps_its_address_after_a_failover_and_applies_to_a_member_who_logs_in
     page.fills("Nickname", "eve");
     page.fills("Password", PASSWORD);
     page.clicks("Log in");
-    page.shows("▏Say something in club\n");
+    page.shows("▏Message club\n");
     let members = eve.ok(&["who", "club"]);
     let mut nicks: Vec<_> = members.iter().filter_map(|member| member["nick"].as_str()).collect();
     nicks.sort_unstable();

@@ -31,7 +31,7 @@ fn the_owner_resets_a_password_and_the_old_browser_says_who_did() {
     });
     let laptop = browser.open("laptop", &address);
     laptop.shows("I have an account");
-    ann.clicks("ann about me");
+    ann.clicks("ann profile and settings");
     ann.clicks("Manage people and rooms");
     ann.shows("Zoë");
     ann.runs("document.querySelectorAll('dialog details').forEach((row) => (row.open = true))");
@@ -50,7 +50,7 @@ fn the_owner_resets_a_password_and_the_old_browser_says_who_did() {
     sets_password(&laptop, NEW_PASSWORD);
     laptop.shows("▏");
     assert_eq!(laptop.runs("location.hash"), "");
-    laptop.clicks("Zoë about me");
+    laptop.clicks("Zoë profile and settings");
     laptop.clicks("My account");
     laptop.shows("Your password was reset with a link from ann");
     old.shows("with a link from ann");
@@ -71,7 +71,7 @@ fn a_reset_link_works_while_still_logged_in_where_no_guests_are_admitted() {
     owner.ok(&["own", &owner_link(&cluster)]);
     registers(&cluster, &owner);
     let tab = browser.open("ann", &cluster.page("s1"));
-    tab.fills("Your name here", "ann");
+    tab.fills("Nickname", "ann");
     tab.fills("Password", PASSWORD);
     tab.press("Enter");
     tab.shows("▏");
@@ -103,15 +103,17 @@ fn a_guest_is_offered_a_password_after_their_first_message_and_warned_before_log
         page
     });
     ann.clicks("Set a password");
-    ann.fills("A new password, of 8 characters or more", PASSWORD);
-    ann.clicks("Keep my account");
-    ann.shows("ann is yours");
+    ann.fills("New password (at least 8 characters)", PASSWORD);
+    ann.clicks("Register");
+    ann.shows("You are registered as ann");
     assert!(!shows_password_offer(&ann));
 
-    for button in ["Not now", "bob about me", "My account", "Log out here…", "Log out"] {
+    for button in
+        ["Not now", "bob profile and settings", "My account", "Log out of this browser…", "Log out"]
+    {
         bob.clicks(button);
     }
-    bob.shows("What shall people call you?");
+    bob.shows("Choose a nickname");
 }
 
 #[test]
@@ -121,7 +123,7 @@ fn typing_a_registered_name_in_a_new_browser_offers_to_log_in() {
     let bob = cluster.person("bob");
     registers(&cluster, &bob);
     let page = browser.open("bob", &cluster.page("s1"));
-    page.fills("What shall people call you?", "Bob");
+    page.fills("Choose a nickname", "Bob");
     page.press("Enter");
     page.shows("That name is taken. If it is yours, log in.");
     page.fills("Password", PASSWORD);

@@ -22,12 +22,12 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed_for_others() {
     create(&ann, "tea time");
     ann.shows("Room names can't contain spaces. Try tea-time.");
     create(&ann, "tea-time");
-    ann.shows("▏Say something in tea-time\n");
+    ann.shows("▏Message tea-time\n");
     ann.clicks("Browse or create");
     ann.runs("document.querySelectorAll('input[name=visibility]')[1].click()");
     create(&ann, "plans");
     ann.shows("plans ◇\n");
-    ann.shows("▏Say something in plans\n");
+    ann.shows("▏Message plans\n");
 
     bob.clicks("Browse or create");
     bob.shows("tea-time");
@@ -35,11 +35,11 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed_for_others() {
     create(&bob, "plans");
     bob.shows("The name plans is taken. Choose another one.");
     bob.clicks("Join tea-time");
-    bob.shows("▏Say something in tea-time\n");
+    bob.shows("▏Message tea-time\n");
 
     cluster.person("cid").ok(&["group", "bob", "--name", "crew"]);
     bob.clicks("crew private New");
-    bob.shows("▏Say something in crew\n");
+    bob.shows("▏Message crew\n");
 }
 
 #[test]
@@ -49,13 +49,12 @@ fn a_moderator_is_offered_either_read_only_or_posting_again() {
     let ann = browser.open("ann", &cluster.page("s1"));
     ann.comes_in("ann");
     ann.says("/new deck");
-    ann.shows("▏Say something in deck\n");
+    ann.shows("▏Message deck\n");
     let bob = browser.open("bob", &format!("{}/#deck", cluster.page("s1")));
     bob.comes_in("bob");
-    for (offer, composer) in [
-        ("Make read-only", "▏you can only read"),
-        ("Allow posting again", "▏Say something in deck"),
-    ] {
+    for (offer, composer) in
+        [("Make read-only", "▏you can only read"), ("Allow posting again", "▏Message deck")]
+    {
         ann.clicks("bob");
         ann.shows("Moderate");
         ann.runs("document.querySelector('dialog summary').click()");

@@ -63,7 +63,7 @@ since() { echo $(((${EPOCHREALTIME/./} - $1) / 1000)); }
 
 does "[\"names\",$addresses]"
 does '["open","ann","https://chat.example.org/"]'
-does '["fills",0,"What shall people call you?","ann"]'
+does '["fills",0,"Choose a nickname","ann"]'
 does '["presses",0,"Enter"]'
 shows '▏'
 "#;

@@ -81,7 +81,7 @@ export class Doors {
     const ask = () =>
       this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
     const fail = () => {
-      throw new Error("it cannot be reached");
+      throw new Error("the server is unreachable");
     };
     const answer = await ask().catch(async () => {
       const offline = this.#network.offline(signal);
@@ -92,7 +92,7 @@ export class Doors {
     });
     // It must be read to its end, or the browser keeps the connection for it.
     await answer.text();
-    if (!answer.ok) throw new Error("it takes no clients now");
+    if (!answer.ok) throw new Error("the server is not accepting connections");
   }
 
   async #take_turn(): Promise<() => void> {
@@ -129,7 +129,7 @@ export class Doors {
     socket.onclose = ({ reason }) => {
       next();
       if (is_current()) {
-        this.#lose(conn, reason || (was_open ? "the connection was closed" : "it cannot be reached"));
+        this.#lose(conn, reason || (was_open ? "the connection was closed" : "the server is unreachable"));
       }
     };
   }

@@ -239,8 +239,8 @@ export class Kept {
       .transact("readwrite", (store) => store.delete(`outbox ${String(this.#place)}`))
       // Then it is closed, and its contents stay.
       .catch(() => undefined);
-    const why = error instanceof Error ? error.message : "the browser keeps nothing";
-    this.#told.unkept(`what waits to be sent is lost if this page closes: ${why}`);
+    const why = error instanceof Error ? error.message : "browser storage is unavailable";
+    this.#told.unkept(`Unsent messages will be lost if you close this tab: ${why}`);
   }
 
   async #get<T extends Value>(key: string): Promise<T | undefined> {
@@ -280,7 +280,7 @@ async function take_place(locks: LockManager, page: Shelf["page"]): Promise<numb
       return place;
     }
   }
-  throw new Error("too many pages are open");
+  throw new Error("too many tabs are open");
 }
 
 /** Takes a lock until it is released or this page ends; undefined if it cannot be had. */

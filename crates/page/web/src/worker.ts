@@ -38,7 +38,7 @@ async function keep(files: string[]): Promise<void> {
     if (!answer.ok) throw new Error(`${file}: ${String(answer.status)}`);
     // During an upgrade another server may answer under the same name, with the page of another build.
     const named = page_of(file) === undefined ? [] : ((await answer.clone().text()).match(HASHED) ?? []);
-    if (!named.every((name) => files.includes(name))) throw new Error(`${file} is of another build`);
+    if (!named.every((name) => files.includes(name))) throw new Error(`${file} belongs to another build`);
     await cache.put(file, answer);
   };
   await Promise.all(files.filter((file) => page_of(file) === undefined).map(keep_one));

@@ -52,7 +52,7 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
       {devices.length > 0 && (
         <>
           <p>
-            <bdi>{me}</bdi> is yours, wherever you log in.
+            You are registered as <bdi>{me}</bdi>. You can log in from any device.
           </p>
           {resets.map(({ by, at_ms: at }) => (
             <p key={at} class="warm">
@@ -68,16 +68,18 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
       )}
       <details open={login !== undefined}>
         <summary>Log in to another account</summary>
-        {!devices.length && <p>The one of this browser is lost by that: it has no password.</p>}
+        {!devices.length && (
+          <p>Your guest account has no password, so you will lose it if you log in to another one.</p>
+        )}
         <LogIn talk={talk} wish={login} onDone={onClose} />
       </details>
       {devices.length > 0 ? (
         <button class="link" onClick={leave}>
-          Log out here
+          Log out of this browser
         </button>
       ) : (
         <ConfirmButton
-          label="Log out here…"
+          label="Log out of this browser…"
           look="link"
           title="Log out without a password?"
           action="Log out"
@@ -98,17 +100,17 @@ function Keep({ talk, name: known, given }: { talk: Talk; name: string; given: s
   return (
     <>
       <p>
-        You are a guest, and your account is in this browser alone. With a password it is yours anywhere, and
-        the name, too.
+        You are a guest, so your account exists only in this browser. Set a password to reserve your nickname
+        and log in from any device.
       </p>
       <Settle
         talk={talk}
-        does="Keep my account"
+        does="Register"
         affair={() => (name.trim() && password ? { register: [name.trim(), password] } : null)}
       >
-        <Field name="Name" value={name} set={setName} fill="username" />
+        <Field name="Nickname" value={name} set={setName} fill="username" />
         <Field
-          name="A new password, of 8 characters or more"
+          name="New password (at least 8 characters)"
           type="password"
           value={password}
           set={setPassword}
@@ -130,7 +132,7 @@ function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onD
       affair={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
       onDone={onDone}
     >
-      <Field name="Its name" value={name} set={setName} fill="username" />
+      <Field name="Account nickname" value={name} set={setName} fill="username" />
       <Field
         name="Password"
         type="password"
@@ -146,7 +148,7 @@ function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onD
 function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[]; now: number }) {
   return (
     <>
-      <h3>Where you are logged in</h3>
+      <h3>Logged-in devices</h3>
       <ul class="rows">
         {devices.map((device) => (
           <li key={device.id}>
@@ -155,7 +157,7 @@ function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[];
               since {dayOf(device.since_ms, now)}, {minuteOf(device.since_ms)}
             </small>
             {device.is_current ? (
-              <small>here</small>
+              <small>this device</small>
             ) : (
               <button class="link" onClick={() => talk.act({ account: { revoke_device: device.id } })}>
                 Log out
@@ -181,10 +183,10 @@ function ChangePassword({ talk, me, given }: ChangeProps) {
   const [isChanged, setChanged] = useState(false);
   return (
     <details open={given !== undefined}>
-      <summary>Change the password</summary>
+      <summary>Change password</summary>
       <Settle
         talk={talk}
-        does="Change it"
+        does="Save password"
         affair={() => (old && next ? { change_password: [old, next] } : null)}
         onDone={() => {
           setOld("");
@@ -195,17 +197,19 @@ function ChangePassword({ talk, me, given }: ChangeProps) {
         {/* Tells whoever keeps passwords whose it is. */}
         <input type="text" value={me} autocomplete="username" hidden readOnly />
         <Field
-          name="The present one"
+          name="Current password"
           type="password"
           value={old}
           set={setOld}
           fill="current-password"
           isFirst={given !== undefined}
         />
-        <Field name="The new one" type="password" value={next} set={setNext} fill="new-password" />
+        <Field name="New password" type="password" value={next} set={setNext} fill="new-password" />
       </Settle>
       <ForgotPassword />
-      {isChanged && <p role="status">It is changed. All other devices need the new one.</p>}
+      {isChanged && (
+        <p role="status">Password changed. Your other devices must log in again with the new password.</p>
+      )}
     </details>
   );
 }

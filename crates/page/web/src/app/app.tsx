@@ -166,9 +166,9 @@ export function App({ talk, leave, isNewOwner = false }: Props) {
             onPassword={(wish) => setOpen({ what: "account", wish })}
           />
         )}
-        {!front && <p class="waiting">One moment…</p>}
+        {!front && <p class="waiting">Loading…</p>}
       </main>
-      {hasCrowd && crowd && <aside aria-label={`People in ${front.name}`}>{crowd}</aside>}
+      {hasCrowd && crowd && <aside aria-label={`Members of ${front.name}`}>{crowd}</aside>}
       {open &&
         !((open === "list" || open === "home") && hasList) &&
         !(open === "crowd" && (hasCrowd || !crowd)) && (

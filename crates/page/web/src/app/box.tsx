@@ -285,7 +285,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
         }}
       >
         {offer && (
-          <ul class="offer" id="offer" role="listbox" aria-label="Names">
+          <ul class="offer" id="offer" role="listbox" aria-label="Suggestions">
             {offer.names.map((name, at) => (
               <li
                 key={name}
@@ -315,7 +315,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
           aria-autocomplete="list"
           aria-controls={offer ? "offer" : undefined}
           aria-activedescendant={offer && offer.at >= 0 ? offerId(offer.at) : undefined}
-          placeholder={front.read_only_reason ?? `Say something in ${front.name}`}
+          placeholder={front.read_only_reason ?? `Message ${front.name}`}
           enterkeyhint="send"
           autocomplete="off"
           onInput={this.#onInput}
@@ -328,7 +328,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
             this.#onInput();
           }}
         />
-        <button type="submit">Say</button>
+        <button type="submit">Send</button>
       </form>
     );
   }

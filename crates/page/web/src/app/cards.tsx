@@ -135,12 +135,13 @@ function More({ name, children }: { name: string; children: ComponentChildren })
 
 function Whereabouts({ person, now }: { person: Member; now: number }) {
   const rank = person.role === "member" ? "" : `, ${person.role}`;
-  if (person.presence === "online") return <>here{rank}</>;
+  if (person.presence === "online") return <>online{rank}</>;
   const since = sinceOf(person, now);
   const why = "away" in person.presence ? person.presence.away.reason : "";
   return (
     <>
-      away{since && ` for ${since}`}
+      {"away" in person.presence ? "away" : "offline"}
+      {since && ` for ${since}`}
       {rank}
       {why && (
         <>
@@ -183,7 +184,7 @@ export function RoomCard(props: RoomProps) {
           }}
         >
           <label>
-            <small>What it is about</small>
+            <small>Topic</small>
             <input
               value={topic}
               onInput={(event) => setTopic(event.currentTarget.value)}
@@ -191,11 +192,11 @@ export function RoomCard(props: RoomProps) {
               autocomplete="off"
             />
           </label>
-          {topic !== front.topic && <button class="strong">Set the topic</button>}
+          {topic !== front.topic && <button class="strong">Save topic</button>}
         </form>
       )}
       <div class="menu">
-        {isRoom && <button onClick={does("/pins")}>Pinned lines</button>}
+        {isRoom && <button onClick={does("/pins")}>Pinned messages</button>}
         {isOp && <button onClick={invite}>Invite to this room</button>}
         {isRoom && !isOp && !front.is_private && <CopyLink room={front.name} />}
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
@@ -250,7 +251,7 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
           Everyone in this chat will be able to read it, including all earlier messages.
         </Confirm>
       )}
-      {rule("Hidden from the list of rooms", "hidden", "listed")}
+      {rule("Hide from the room directory", "hidden", "listed")}
       {rule("Only moderators can post", "ops", "all")}
       <form
         onSubmit={(event) => {
@@ -259,10 +260,10 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
         }}
       >
         <label>
-          <small>Its name</small>
+          <small>Room name</small>
           <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
         </label>
-        {name.trim() && name !== front.name && <button class="strong">Rename it</button>}
+        {name.trim() && name !== front.name && <button class="strong">Rename room</button>}
       </form>
       {front.role !== "moderator" && (
         <ConfirmButton

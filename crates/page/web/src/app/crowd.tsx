@@ -57,7 +57,8 @@ export function Crowd({ crowd, me, now, meet }: Props) {
 }
 
 function noteOf(person: Member, me: string, now: number): string {
-  if (person.presence === "online") return person.nick === me ? "you" : person.role === "member" ? "" : "op";
+  if (person.presence === "online")
+    return person.nick === me ? "you" : person.role === "member" ? "" : "moderator";
   return sinceOf(person, now);
 }
 

@@ -37,7 +37,7 @@ switch (asked.get("scene")) {
       <Enter
         link={null}
         name="bosun"
-        why="this device was taken back; log in with the password"
+        why="This device was logged out. Log in with your password."
         come={() => Promise.reject(new Error("wrong name or password"))}
       />,
       document.body,
@@ -49,7 +49,7 @@ switch (asked.get("scene")) {
     break;
   case "trouble":
     ship.standing = {
-      connecting: { elapsed_ms: 25_000, errors: ["s1: its process is gone", "s2: it does not answer"] },
+      connecting: { elapsed_ms: 25_000, errors: ["s1: connection refused", "s2: no response"] },
     };
     ship.servers = ship.servers.map((server) => ({ ...server, is_up: false, is_current: false }));
     ship.put({
@@ -58,12 +58,12 @@ switch (asked.get("scene")) {
     });
     ship.put({
       ...line("message", "bosun", "Drop it now."),
-      delivery: { unconfirmed: "the server went away" },
+      delivery: { unconfirmed: "the connection was lost" },
     });
     ship.put(line("emote", "cook", "stirs the soup"));
     ship.put(line("info", "", "the topic is: Anchor watch from eight."));
     ship.put(
-      line("error", "", "there is no /jion; did you mean /join? To say it, begin with two slashes: //jion"),
+      line("error", "", "Unknown command /jion. Did you mean /join? To send it as a message, type //jion"),
     );
     void open();
     break;

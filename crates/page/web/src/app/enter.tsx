@@ -62,7 +62,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
           <Welcome link={link} />
         </p>
         <label>
-          <small>{isKnown ? "Your name here" : "What shall people call you?"}</small>
+          <small>{isKnown ? "Nickname" : "Choose a nickname"}</small>
           <input
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}
@@ -70,7 +70,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
             autocomplete={isKnown ? "username" : "nickname"}
             autocapitalize="off"
             spellcheck={false}
-            placeholder="a name"
+            placeholder="Your nickname"
             aria-describedby="free"
             enterkeyhint="go"
           />
@@ -88,7 +88,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
           </label>
         )}
         <button class="strong" aria-disabled={isComing}>
-          {isComing ? "Coming in…" : isKnown ? "Log in" : "Come in"}
+          {isComing ? "Connecting…" : isKnown ? "Log in" : "Join"}
         </button>
         {trouble && (
           <p class="warm" role="alert">
@@ -97,7 +97,7 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
         )}
         {isKnown && <ForgotPassword />}
         <small id="free">
-          {!isKnown && "No e-mail, no password. "}
+          {!isKnown && "No email or password needed. "}
           {takesNew ? (
             <button
               type="button"
@@ -107,10 +107,10 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
                 setTrouble("");
               }}
             >
-              {isKnown ? "I am new here" : "I have an account"}
+              {isKnown ? "I'm new here" : "I have an account"}
             </button>
           ) : (
-            "New here? You come in by a link from somebody who is in."
+            "New here? Ask a member for an invitation link."
           )}
         </small>
       </form>

@@ -287,7 +287,7 @@ export class FakeSession implements Talk {
     else if (COMMANDS.includes(`/${word}`)) this.put(line("info", "", `/${word}: done`));
     else {
       this.put(
-        line("error", "", `there is no /${word}; see /help. To say it, begin with two slashes: //${word}`),
+        line("error", "", `Unknown command /${word}. See /help. To send it as a message, type //${word}`),
       );
       return false;
     }
@@ -307,7 +307,8 @@ export class FakeSession implements Talk {
     setTimeout(() => {
       if ("register" in affair) {
         const [name, password] = affair.register;
-        affairs.status = password.length < 8 ? { failed: "a password has at least 8 characters" } : "done";
+        affairs.status =
+          password.length < 8 ? { failed: "a password must have at least 8 characters" } : "done";
         if (affairs.status === "done") affairs.devices = devices(name);
       } else if ("create_room" in affair) {
         const { name } = affair.create_room;
@@ -408,12 +409,12 @@ function showFront(place: Place, look: Viewport, rank: Role): ActiveConversation
   };
 }
 
-const HELP = `Talk   /me TEXT                              say what you do
-       /msg NICK [TEXT]                      talk to one person
-Rooms  /join ROOM                            go to a room, or make one
-       /leave [ROOM]                         leave a room for good
+const HELP = `Chat   /me TEXT                              send an action
+       /msg NICK [TEXT]                      send a direct message
+Rooms  /join ROOM                            join or create a room
+       /leave [ROOM]                         leave a room
        /topic [TEXT]                         show or set the topic
-You    /nick NAME                            go by another name
-       /away [WHY], /back                    say that you are away`;
+You    /nick NAME                            change your nickname
+       /away [REASON], /back                 set yourself away, or back`;
 
 export { MINUTE, NOW, line, person, room };

@@ -25,9 +25,9 @@ export function GroupSheet({ screen, command, onClose }: Props) {
   const turn = (nick: string) =>
     setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
   return (
-    <Sheet name="A private group" look="middle" onClose={onClose}>
-      <h2>A private group</h2>
-      <p>A room that nobody else finds. These people are in it at once:</p>
+    <Sheet name="New private group" look="middle" onClose={onClose}>
+      <h2>New private group</h2>
+      <p>A group is a private room that only its members can find. Choose who to add:</p>
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -45,7 +45,7 @@ export function GroupSheet({ screen, command, onClose }: Props) {
           ))}
         </div>
         <label>
-          <small>{known.length ? "Others, by name" : "Their names"}</small>
+          <small>{known.length ? "Add others by nickname" : "Nicknames"}</small>
           <input
             value={typed}
             onInput={(event) => setTyped(event.currentTarget.value)}
@@ -55,7 +55,7 @@ export function GroupSheet({ screen, command, onClose }: Props) {
           />
         </label>
         <button class="strong" aria-disabled={!people.length}>
-          Make it
+          Create group
         </button>
       </form>
     </Sheet>

@@ -37,9 +37,9 @@ export function Head({ front, isMuted, list, openList, openCrowd, openRoom, pins
         <button
           class="link to-crowd"
           onClick={openCrowd}
-          aria-label={`People, ${String(front.members.online)} here`}
+          aria-label={`Members, ${String(front.members.online)} online`}
         >
-          {front.members.online} here
+          {front.members.online} online
         </button>
       )}
       <button
@@ -63,7 +63,7 @@ function ListButton({ list, onClick }: { list: ConversationSummary[]; onClick: (
     list.some((entry) => entry.is_new) && "a new room",
   ].find(Boolean);
   return (
-    <button class="to-list" onClick={onClick} aria-label={`Rooms and people${news ? `, ${news}` : ""}`}>
+    <button class="to-list" onClick={onClick} aria-label={`Conversations${news ? `, ${news}` : ""}`}>
       <Icon name="menu" />
       {mentions > 0 ? <b class="call">{countOf(mentions)}</b> : news && <i class="dot" />}
     </button>

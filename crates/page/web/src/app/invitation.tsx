@@ -61,7 +61,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
     () => [...(form.current?.querySelectorAll("input") ?? [])].find((field) => !field.value)?.focus(),
     [isLogin, preview],
   );
-  if (!preview) return <p class="waiting">One moment…</p>;
+  if (!preview) return <p class="waiting">Loading…</p>;
 
   const submit = (event: Event) => {
     event.preventDefault();
@@ -115,7 +115,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
               </label>
             )}
             <button class="strong" aria-disabled={isPending}>
-              {isPending ? "One moment…" : action}
+              {isPending ? "Connecting…" : action}
             </button>
           </>
         )}
@@ -126,7 +126,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
         )}
         {(canJoin || !isLogin) && (
           <button type="button" class="plain" onClick={() => switchTo(!isLogin)}>
-            {isLogin ? "I am new here" : "I already have an account"}
+            {isLogin ? "I'm new here" : "I already have an account"}
           </button>
         )}
         {isLogin && <ForgotPassword />}

@@ -5,8 +5,8 @@ import { Sheet } from "./sheet";
 
 export function KeysSheet({ onClose }: { onClose: () => void }) {
   return (
-    <Sheet name="Keys" look="middle" onClose={onClose}>
-      <h2>Keys</h2>
+    <Sheet name="Keyboard shortcuts" look="middle" onClose={onClose}>
+      <h2>Keyboard shortcuts</h2>
       <dl>
         {KEYS.map(([keys, does]) => (
           <div key={keys}>
@@ -17,7 +17,7 @@ export function KeysSheet({ onClose }: { onClose: () => void }) {
           </div>
         ))}
       </dl>
-      <p>/help tells the commands.</p>
+      <p>Type /help for a list of commands.</p>
     </Sheet>
   );
 }

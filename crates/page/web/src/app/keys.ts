@@ -32,18 +32,18 @@ export interface Place {
 
 /** All keys, for the help. */
 export const KEYS: [string, string][] = [
-  ["Ctrl K", "go to any conversation, or join a room"],
-  ["Alt A", "go to the next conversation with news"],
-  ["Alt U", "go to the first new line"],
-  ["Alt 1…9", "go to that conversation of the list"],
-  ["Alt ↑ ↓", "go to the conversation above or below"],
-  ["Page ↑ ↓", "a page back, or on"],
-  ["Home, End", "the oldest or the newest line, if the box is empty"],
-  ["Esc", "close what is open; then go to the newest line"],
-  ["Enter", "say it"],
-  ["Shift Enter", "begin a new line"],
-  ["↑ ↓", "at the edge of the text: bring back what you said before"],
-  ["Tab", "complete a name or a command"],
+  ["Ctrl K", "Jump to a conversation, or join a room"],
+  ["Alt A", "Next unread conversation"],
+  ["Alt U", "First unread message"],
+  ["Alt 1…9", "Conversation 1 to 9 in the sidebar"],
+  ["Alt ↑ ↓", "Previous or next conversation"],
+  ["Page ↑ ↓", "Scroll up or down one page"],
+  ["Home, End", "Oldest or newest message, if the message field is empty"],
+  ["Esc", "Close a dialog, or jump to the newest message"],
+  ["Enter", "Send the message"],
+  ["Shift Enter", "Start a new line"],
+  ["↑ ↓", "Recall messages you sent, from the start or end of the text"],
+  ["Tab", "Complete a name or command"],
 ];
 
 /** The commands that ask for them. */

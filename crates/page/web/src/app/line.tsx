@@ -56,8 +56,8 @@ function draw({ line, isMore, deeds }: Props) {
           <button
             class="quiet"
             onClick={() => deeds.drop(line.id)}
-            aria-label="Take this answer away"
-            title="Only you see this. Take it away"
+            aria-label="Dismiss"
+            title="Only visible to you. Dismiss"
           >
             ×
           </button>
@@ -142,7 +142,7 @@ function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry;
     );
   }
   const [what, why] =
-    "rejected" in state ? ["not said", state.rejected] : ["perhaps not said", state.unconfirmed];
+    "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
   return (
     <span class="state unsaid">
       <span>
@@ -150,7 +150,7 @@ function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry;
         {why && ": "}
         <bdi>{why}</bdi>
       </span>
-      <button onClick={() => deeds.again(id)}>say again</button>
+      <button onClick={() => deeds.again(id)}>retry</button>
       <ConfirmButton
         title="Discard this message?"
         action="Discard"

@@ -50,7 +50,7 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
     </section>
   );
   return (
-    <nav class="list" aria-label="Rooms and people">
+    <nav class="list" aria-label="Conversations">
       <header>
         <Mark servers={servers} />
         {chat.is_owner ? (
@@ -74,7 +74,7 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
         <Face nick={screen.me} />
         <bdi>{screen.me}</bdi>
-        <span class="unseen"> about me</span>
+        <span class="unseen"> profile and settings</span>
       </button>
     </nav>
   );

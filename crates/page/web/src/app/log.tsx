@@ -250,7 +250,7 @@ export class Log extends Component<Props, State> {
         </div>
         {isNewAbove && (
           <button class="to-new" onClick={this.toNew}>
-            new lines above
+            Jump to first unread
           </button>
         )}
         {below > 0 && (
@@ -273,12 +273,12 @@ function Above({
   isEmpty: boolean;
   name: string;
 }) {
-  if (older === "loading") return <p class="above">older lines are coming</p>;
+  if (older === "loading") return <p class="above">Loading older messages…</p>;
   if (older !== "complete") return null;
   return (
     <p class="above">
       {isEmpty ? (
-        "Nothing was said here yet."
+        "No messages yet."
       ) : (
         <>
           This is the beginning of <bdi>{name}</bdi>.

@@ -183,7 +183,7 @@ function until(talk: Talk, isSo: () => boolean, ms?: number): Promise<void> {
 
 function fail(error: unknown): void {
   const why = error instanceof Error ? error.message : String(error);
-  render(<p class="waiting">This page cannot start: {why}</p>, document.body);
+  render(<p class="waiting">The app couldn't start: {why}</p>, document.body);
 }
 
 guardComposition();

@@ -15,9 +15,9 @@ export function wordsOf(servers: ServerStatus[]): string {
   const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
   const mine = servers.find((server) => server.is_current);
   const up = gone.length
-    ? `${gone.join(", ")} ${gone.length > 1 ? "are" : "is"} gone`
+    ? `${gone.join(", ")} ${gone.length > 1 ? "are" : "is"} down`
     : `all ${String(servers.length)} servers are up`;
-  return mine ? `${up}; you are on ${mine.name}` : up;
+  return mine ? `${up}; connected to ${mine.name}` : up;
 }
 
 /** Without `servers` it is the logo. An empty list means that no server has answered yet. */

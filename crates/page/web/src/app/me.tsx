@@ -8,7 +8,7 @@ import { Sheet } from "./sheet";
 import type { Talk } from "./talk";
 
 const THEMES: [Theme, string][] = [
-  ["system", "As the system"],
+  ["system", "System"],
   ["light", "Light"],
   ["dark", "Dark"],
 ];
@@ -30,7 +30,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
   useEffect(() => talk.act({ account: "load_account" }), [talk]);
   const does = doer(onClose, command);
   return (
-    <Sheet name="About me" look="card" beside={beside} onClose={onClose}>
+    <Sheet name="Profile and settings" look="card" beside={beside} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -39,7 +39,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         }}
       >
         <label>
-          <small>People call you</small>
+          <small>Nickname</small>
           <input
             value={nick}
             onInput={(event) => setNick(event.currentTarget.value)}
@@ -48,10 +48,12 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
             spellcheck={false}
           />
         </label>
-        {nick !== me && <button class="strong">Change it</button>}
+        {nick !== me && <button class="strong">Save nickname</button>}
       </form>
       <div class="menu">
-        <button onClick={does(isAway ? "/back" : "/away")}>{isAway ? "I am back" : "I am away"}</button>
+        <button onClick={does(isAway ? "/back" : "/away")}>
+          {isAway ? "Set yourself as active" : "Set yourself as away"}
+        </button>
         <button onClick={() => open({ what: "account" })}>My account</button>
         {talk.affairs().is_owner && <button onClick={() => open("owner")}>Manage people and rooms</button>}
         <Switch
@@ -66,7 +68,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         />
         <Switch
           isOn={hasSound}
-          name="With a sound"
+          name="Play a sound"
           turn={() => {
             own.hasSound = !hasSound;
             setSound(!hasSound);
@@ -75,7 +77,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         />
       </div>
       <fieldset>
-        <legend>Colours</legend>
+        <legend>Theme</legend>
         {THEMES.map(([one, name]) => (
           <label key={one}>
             <input
@@ -92,7 +94,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         ))}
       </fieldset>
       <div class="menu">
-        <button onClick={() => open("keys")}>Keys</button>
+        <button onClick={() => open("keys")}>Keyboard shortcuts</button>
       </div>
     </Sheet>
   );

@@ -16,14 +16,14 @@ export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinc
         <p>
           {standing.closed ? (
             <>
-              This session is over: <bdi>{standing.closed}</bdi>
+              Disconnected: <bdi>{standing.closed}</bdi>
             </>
           ) : (
-            "You left."
+            "You disconnected."
           )}
         </p>
         <button class="strong" onClick={() => location.reload()}>
-          Come in again
+          Reconnect
         </button>
       </div>
     );
@@ -35,7 +35,8 @@ export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinc
       <div>
         {/* The seconds are not read out each time. */}
         <p>
-          No server has answered for <span aria-live="off">{lasting(sinceMs)}</span>. What you say waits.
+          Reconnecting… No server has responded for <span aria-live="off">{lasting(sinceMs)}</span>. Your
+          messages will be sent once you are connected.
         </p>
         {why.map((why) => (
           <small key={why}>
@@ -51,9 +52,9 @@ export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinc
 export function Offer({ onDone }: { onDone: () => void }) {
   return (
     <div class="notice" role="status">
-      <p>Somebody called you. Shall this page notify you when you look elsewhere?</p>
+      <p>Do you want notifications for mentions and direct messages?</p>
       <button class="strong" onClick={() => void askToNotify().finally(onDone)}>
-        Yes
+        Enable notifications
       </button>
       <button
         class="quiet"
@@ -62,7 +63,7 @@ export function Offer({ onDone }: { onDone: () => void }) {
           onDone();
         }}
       >
-        No
+        No thanks
       </button>
     </div>
   );

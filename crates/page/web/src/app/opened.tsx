@@ -73,7 +73,7 @@ export function Opened(props: Props) {
   if (open === "chat_name") return <ChatNameSheet {...{ talk, onClose }} name={screen.chat.name} />;
   if (open === "list" || open === "home") {
     return (
-      <Sheet name="Rooms and people" look="drawer" isHome={open === "home"} onClose={onClose}>
+      <Sheet name="Conversations" look="drawer" isHome={open === "home"} onClose={onClose}>
         {list}
       </Sheet>
     );
@@ -81,7 +81,7 @@ export function Opened(props: Props) {
   if (!front) return null;
   if (open === "crowd") {
     return (
-      <Sheet name={`People in ${front.name}`} look="drawer right" onClose={onClose}>
+      <Sheet name={`Members of ${front.name}`} look="drawer right" onClose={onClose}>
         {crowd}
       </Sheet>
     );

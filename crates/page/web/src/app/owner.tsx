@@ -41,9 +41,9 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
           .sort((a, b) => a.name.localeCompare(b.name))
           .map((one) => <Room key={one.id} one={one} people={people} talk={talk} />);
   return (
-    <Sheet name="The cluster" look="middle wide" onClose={onClose}>
-      <h2>The cluster is yours</h2>
-      <fieldset aria-label="What is shown">
+    <Sheet name="Manage people and rooms" look="middle wide" onClose={onClose}>
+      <h2>Manage people and rooms</h2>
+      <fieldset aria-label="Show">
         {(["People", "Rooms"] as const).map((one) => (
           <label key={one}>
             <input type="radio" name="part" checked={part === one} onChange={() => setPart(one)} />
@@ -54,8 +54,8 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
         ))}
       </fieldset>
       <input
-        aria-label={`Find ${part === "People" ? "somebody" : "a room"}`}
-        placeholder="Find…"
+        aria-label={`Search ${part.toLowerCase()}`}
+        placeholder="Search…"
         value={letters}
         onInput={(event) => setLetters(event.currentTarget.value)}
         autocomplete="off"
@@ -68,7 +68,7 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
       <div class="rows">
         {found.slice(0, MOST)}
         {found.length > MOST && <p>and {found.length - MOST} more</p>}
-        {!found.length && <p>None.</p>}
+        {!found.length && <p>No results.</p>}
       </div>
       <button class="strong" onClick={invite}>
         Invite people
@@ -103,7 +103,13 @@ function Somebody({ one, now, talk }: SomebodyProps) {
     rank === "founder" ? "owner" : rank === "moderator" ? "can invite" : "",
     suspended === null ? "" : "suspended",
     one.is_registered ? "" : "guest",
-    state === "online" ? "here" : since ? `away for ${lasting(Math.max(now - since, 0))}` : "away",
+    state === "online"
+      ? "online"
+      : since
+        ? `offline for ${lasting(Math.max(now - since, 0))}`
+        : "away" in state
+          ? "away"
+          : "offline",
   ];
   return (
     <Row name={nick} note={notes.filter(Boolean).join(", ")}>
@@ -150,11 +156,9 @@ function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; 
   const [nick, setNick] = useState("");
   const members = `${String(one.members)} ${one.members === 1 ? "member" : "members"}`;
   return (
-    <Row name={one.name} note={one.moderators ? members : `${members}, nobody looks after it`}>
+    <Row name={one.name} note={one.moderators ? members : `${members}, no moderator`}>
       {one.moderators ? (
-        <p>
-          It has {one.moderators === 1 ? "somebody" : `${String(one.moderators)} people`} who look after it.
-        </p>
+        <p>This room has {one.moderators === 1 ? "1 moderator" : `${String(one.moderators)} moderators`}.</p>
       ) : (
         <Settle
           talk={talk}
@@ -164,7 +168,7 @@ function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; 
             return account === undefined ? null : { appoint_moderator: [one.id, account] };
           }}
         >
-          <Field name="A member who shall look after it" value={nick} set={setNick} />
+          <Field name="Nickname of the new moderator" value={nick} set={setNick} />
         </Settle>
       )}
     </Row>

@@ -54,7 +54,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
     event.preventDefault();
     if (isPending) return;
     if (password !== repeated) {
-      setError("The two passwords are different.");
+      setError("The passwords don't match.");
       return;
     }
     setPending(true);
@@ -111,7 +111,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
               />
             </label>
             <button class="strong" aria-disabled={isPending}>
-              {isPending ? "One moment…" : "Set password"}
+              {isPending ? "Saving…" : "Set password"}
             </button>
           </>
         )}
@@ -169,7 +169,7 @@ function CreatedLink({ talk, nick, onClose }: { talk: Talk; nick: string; onClos
           {status.failed}
         </p>
       ) : (
-        <p>One moment…</p>
+        <p>Creating link…</p>
       )}
     </Sheet>,
     document.body,

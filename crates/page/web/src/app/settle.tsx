@@ -37,7 +37,7 @@ export function Settle({ talk, affair, does, onDone, children }: Props) {
     >
       {children}
       <button class="strong" aria-disabled={outcome === "pending"}>
-        {outcome === "pending" ? "One moment…" : does}
+        {outcome === "pending" ? "Please wait…" : does}
       </button>
       {typeof outcome === "object" && (
         <p class="warm" role="alert">

@@ -155,13 +155,13 @@ export function ship(): Place[] {
     }),
     place(room("watch-plan"), "watch-plan", {
       isClosed: true,
-      silence: "only the founder and ops write in watch-plan",
+      silence: "Only moderators can post in watch-plan",
       unread: 3,
       calls: 2,
       lines: [
         line("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
         first(line("message", "skipper", "bosun, can you take the dog watch too?", 12)),
-        line("message", "mate", "I can, if he can't.", 11),
+        line("message", "mate", "I can, if bosun can't.", 11),
       ],
     }),
     place(room("galley"), "galley", {

@@ -32,10 +32,10 @@ export function Page({ story, now }: { story: Story; now: number }) {
         <table>
           <thead>
             <tr>
-              <th scope="col">name</th>
-              <th scope="col">people</th>
-              <th scope="col">behind</th>
-              <th scope="col">up</th>
+              <th scope="col">Server</th>
+              <th scope="col">Users</th>
+              <th scope="col">Lag (events)</th>
+              <th scope="col">Uptime</th>
             </tr>
           </thead>
           <tbody>
@@ -46,11 +46,11 @@ export function Page({ story, now }: { story: Story; now: number }) {
         </table>
       </section>
       <section class="wide">
-        <h2>Messages a second: {number.format(seconds.at(-1)?.messages ?? 0)}</h2>
+        <h2>Messages per second: {number.format(seconds.at(-1)?.messages ?? 0)}</h2>
         <Bars story={story} />
       </section>
       <section class="wide">
-        <h2>What happened since you opened this page</h2>
+        <h2>Events since you opened this page</h2>
         <ol>
           {events.map((event) => (
             <li key={event.id} class={event.isBad ? "bad" : ""}>
@@ -59,15 +59,15 @@ export function Page({ story, now }: { story: Story; now: number }) {
             </li>
           ))}
         </ol>
-        {!events.length && <p>Nothing yet. Kill a server, and watch it here.</p>}
+        {!events.length && <p>No events yet. Outages and recoveries appear here.</p>}
       </section>
     </main>
   );
 }
 
 const silent = (since: number) => ({
-  title: "No server answers this page.",
-  more: `What you see is from ${clock.format(since)}.`,
+  title: "This page can't reach any server.",
+  more: `Showing data from ${clock.format(since)}.`,
   isBad: true,
 });
 
@@ -94,10 +94,10 @@ function Row({ status, since, now }: { status: Status; since: number; now: numbe
   }
   const notes = [
     state !== "ready" && state,
-    standing !== undefined && standing !== "sound" && `its disk is ${standing}`,
+    standing !== undefined && standing !== "sound" && `disk status: ${standing}`,
     days !== undefined &&
       days < CERTIFICATE_DAYS &&
-      (days < 0 ? "its certificate has expired" : `its certificate ends in ${String(days)} days`),
+      (days < 0 ? "certificate expired" : `certificate expires in ${String(days)} days`),
   ].filter(Boolean);
   return (
     <tr>

@@ -54,7 +54,7 @@ export function namesOf(all: Status[]): string {
 
 const plural = (count: number, one: string, many: string) => `${String(count)} ${count === 1 ? one : many}`;
 
-export const people = (count: number) => plural(count, "person", "people");
+export const people = (count: number) => plural(count, "user", "users");
 
 export interface Verdict {
   title: string;
@@ -67,15 +67,15 @@ export interface Verdict {
 export function verdictOf(all: Status[]): Verdict {
   const [up, down] = [all.filter(isUp), all.filter((one) => !isUp(one))];
   if (!up.length)
-    return { title: "No server answers.", more: "What people say waits on their devices.", isBad: true };
+    return { title: "All servers are down.", more: "Messages are queued on users' devices.", isBad: true };
   const isMost = 2 * up.length > all.length;
   const more = `${disksOf(up)} ${people(peopleOf(all))} ${peopleOf(all) === 1 ? "is" : "are"} connected.`;
   const odd = up.find((one) => one.state !== "ready");
   const cut = pairsOf(up).find(([a, b]) => linkOf(a, b)?.state !== "up");
   if (down.length) {
     const others = isMost
-      ? `${namesOf(up)} ${up.length > 1 ? "carry" : "carries"} on.`
-      : `Only ${namesOf(up)} ${up.length > 1 ? "answer" : "answers"}.`;
+      ? `${namesOf(up)} ${up.length > 1 ? "are" : "is"} still running.`
+      : `Only ${namesOf(up)} ${up.length > 1 ? "are" : "is"} running.`;
     return {
       title: `${namesOf(down)} ${down.length > 1 ? "are" : "is"} down. ${others}`,
       more,
@@ -85,16 +85,16 @@ export function verdictOf(all: Status[]): Verdict {
   if (odd) return { title: `${odd.server}: ${odd.state}.`, more, isBad: false };
   if (cut)
     return {
-      title: `${namesOf(cut)} do not hear each other.`,
-      more: `Both sides talk on. ${more}`,
+      title: `${namesOf(cut)} can't reach each other.`,
+      more: `Both still accept messages. ${more}`,
       isBad: false,
     };
-  return { title: "All is well.", more, isBad: false };
+  return { title: "All servers are healthy.", more, isBad: false };
 }
 
 function disksOf(up: Status[]): string {
   const lag = up.reduce((sum, one) => sum + (one.lag ?? 0), 0);
-  if (lag) return `${plural(lag, "event is", "events are")} on the way between the servers.`;
+  if (lag) return `${plural(lag, "event is", "events are")} waiting to be replicated.`;
   return `${namesOf(up)} ${up.length > 1 ? "have" : "has"} every message on disk.`;
 }
 

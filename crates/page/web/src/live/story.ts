@@ -46,7 +46,7 @@ export class Story {
       const last = before.get(one.server);
       if (last && isUp(last) !== isUp(one)) this.#turn(last, one, now);
       else if (last && last.state !== one.state)
-        this.#add(`${one.server} was ${last.state}, and is ${one.state}.`, now, one.state !== "ready");
+        this.#add(`${one.server} changed from ${last.state} to ${one.state}.`, now, one.state !== "ready");
       if (!last && !isUp(one)) this.downSince.set(one.server, 0);
     }
     for (const [a, b] of pairsOf(all)) this.#link(before, a, b, now);
@@ -70,13 +70,13 @@ export class Story {
     if (isUp(one)) {
       const since = this.downSince.get(one.server);
       this.downSince.delete(one.server);
-      this.#add(`${one.server} is back${since ? `, after ${lasting(now - since)}` : ""}.`, now, false);
+      this.#add(`${one.server} is back up${since ? ` after ${lasting(now - since)}` : ""}.`, now, false);
       return;
     }
     this.downSince.set(one.server, now);
     const left = last.sessions ?? 0;
     const event = this.#add(
-      `${one.server} stopped answering.${left ? ` ${people(left)} ${left === 1 ? "was" : "were"} on it.` : ""}`,
+      `${one.server} stopped responding.${left ? ` ${people(left)} ${left === 1 ? "was" : "were"} connected to it.` : ""}`,
       now,
       true,
     );
@@ -88,8 +88,8 @@ export class Story {
     const [last, link] = [lastA && lastB && linkOf(lastA, lastB), linkOf(a, b)];
     if (!last || !link || (last.state === "up") === (link.state === "up")) return;
     const names = namesOf([a, b]);
-    if (link.state === "up") this.#add(`${names} are linked again.`, now, false);
-    else this.#add(`${names} do not hear each other.`, now, true);
+    if (link.state === "up") this.#add(`${names} are connected again.`, now, false);
+    else this.#add(`${names} can't reach each other.`, now, true);
   }
 
   /** Tells once all who were on a dead server are somewhere else. */
@@ -106,7 +106,7 @@ export class Story {
         one.id === event.id
           ? {
               ...one,
-              text: `${one.text} They were on ${namesOf(gained)} within ${lasting(Math.max(1000, now - event.at))}.`,
+              text: `${one.text} They reconnected to ${namesOf(gained)} within ${lasting(Math.max(1000, now - event.at))}.`,
             }
           : one,
       );

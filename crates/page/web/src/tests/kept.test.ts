@@ -83,5 +83,5 @@ test("the user is warned if the database can't be reopened", async () => {
     throw new Error("no storage");
   };
   kept.keep_outbox(7, new Uint8Array([3]));
-  await expect.poll(() => reports).toEqual([expect.stringContaining("is lost if this page closes")]);
+  await expect.poll(() => reports).toEqual([expect.stringContaining("will be lost if you close this tab")]);
 });

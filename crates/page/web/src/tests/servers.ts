@@ -63,7 +63,7 @@ class Reader {
 const STRANGE = "the account's token is not of this cluster; remove the identity file or choose another";
 
 /** Why a server refuses somebody without an account, if it does. */
-export const NO_GUESTS = "no guests come in here";
+export const NO_GUESTS = "guests are not allowed";
 
 const id = (nth: number) => new Uint8Array(16).fill(nth);
 

@@ -67,7 +67,7 @@ test("the list is one stop of the Tab key, and the arrows walk in it", async () 
   await hear(page, "soup!");
   await drawn(page);
   expect(await focused()).toContain("watch-plan");
-  for (const next of ["Browse or create", "Invite people", "bbosun about me"]) {
+  for (const next of ["Browse or create", "Invite people", "bbosun profile and settings"]) {
     await page.keyboard.press("Tab");
     expect(await focused()).toBe(next);
   }
@@ -114,7 +114,7 @@ test("whoever zooms in four times still reaches rooms and names, and reads long 
   expect(await log(page).evaluate((log) => log.scrollWidth - log.clientWidth)).toBe(0);
   await box(page).fill("/");
   expect((await page.locator(".offer").boundingBox())?.y).toBeGreaterThan(0);
-  await page.getByRole("button", { name: /^Rooms and people/ }).click();
+  await page.getByRole("button", { name: /^Conversations/ }).click();
   expect((await page.locator("dialog .rooms").boundingBox())?.height).toBeGreaterThan(100);
 });
 
@@ -130,7 +130,7 @@ test("where the door is higher than the window, one scrolls to the way in", asyn
 
 test("on a phone the list is behind a button with the count of calls", async () => {
   const page = await chatty.open("/", PHONE);
-  await page.getByRole("button", { name: "Rooms and people, 3 mentions" }).tap();
+  await page.getByRole("button", { name: "Conversations, 3 mentions" }).tap();
   await page.getByRole("button", { name: /^watch-plan, 2 mentions|^watch-plan/ }).tap();
   await drawn(page);
   expect(await heading(page)).toBe("watch-plan");
@@ -150,8 +150,8 @@ test.each([
   ["a group", "/", "Browse or create > start a private group"],
   ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
   ["somebody", "/?scene=owner", "cook > Moderate"],
-  ["an account", "/?scene=owner", "bosun about me > My account > Change the password"],
-  ["the cluster", "/?scene=owner", "bosun about me > Manage people and rooms > stowaway"],
+  ["an account", "/?scene=owner", "bosun profile and settings > My account > Change password"],
+  ["the cluster", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
 ])("axe finds nothing wrong with %s, light or dark", async (_, path, way) => {
   const page = await chatty.open(path);
   for (const step of way.split(" > ").filter(Boolean)) {

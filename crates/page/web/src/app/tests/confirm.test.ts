@@ -6,7 +6,7 @@ import { acts, site } from "./kit";
 
 const chatty = await site();
 
-const PEOPLE = "bosun about me > Manage people and rooms";
+const PEOPLE = "bosun profile and settings > Manage people and rooms";
 
 test.each<[string, string, Action]>([
   ["Transfer ownership", `${PEOPLE} > cook`, { account: { set_cluster_role: ["account-cook", "founder"] } }],

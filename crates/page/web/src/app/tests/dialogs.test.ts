@@ -5,7 +5,7 @@ import { PHONE, site } from "./kit";
 
 const chatty = await site();
 
-test.each(["Jump to", "About deck", "bosun about me"])(
+test.each(["Jump to", "About deck", "bosun profile and settings"])(
   "the dialog behind %s has a close button",
   async (name) => {
     const page = await chatty.open();
@@ -15,7 +15,7 @@ test.each(["Jump to", "About deck", "bosun about me"])(
   },
 );
 
-test.each(["Rooms and people", "About deck"])("Back closes %s and stays in the app", async (name) => {
+test.each(["Conversations", "About deck"])("Back closes %s and stays in the app", async (name) => {
   const page = await chatty.open("/", PHONE);
   await page.getByRole("button", { name }).tap();
   await page.getByRole("dialog").waitFor();
@@ -36,7 +36,7 @@ test("dialogs that were closed by their button don't make Back need more steps",
 
 test("a long label doesn't push its switch out of the dialog", async () => {
   const page = await chatty.open();
-  await page.getByRole("button", { name: "bosun about me" }).click();
+  await page.getByRole("button", { name: "bosun profile and settings" }).click();
   const notify = page.getByRole("switch", { name: "Notify me" });
   expect(await notify.evaluate((row) => row.scrollWidth - row.clientWidth)).toBe(0);
   expect(await page.locator("dialog .inside").evaluate((all) => all.scrollWidth - all.clientWidth)).toBe(0);

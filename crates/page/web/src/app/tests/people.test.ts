@@ -19,18 +19,18 @@ test("where guests are not allowed, a visitor without an invitation can only log
     const page = await chatty.open(path);
     return page.locator("label small").allTextContents();
   };
-  expect(await asked("/?scene=shut")).toEqual(["Your name here", "Password"]);
-  expect(await asked("/?scene=shut#deck")).toEqual(["Your name here", "Password"]);
+  expect(await asked("/?scene=shut")).toEqual(["Nickname", "Password"]);
+  expect(await asked("/?scene=shut#deck")).toEqual(["Nickname", "Password"]);
 });
 
 test("a password is no text, and what is wrong with it is told where it is typed", async () => {
   const page = await chatty.open();
-  await page.getByRole("button", { name: "bosun about me" }).click();
+  await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "My account" }).click();
-  const password = page.getByLabel(/^A new password/);
+  const password = page.getByLabel(/^New password/);
   for (const [typed, told] of [
-    ["short", "a password has at least 8 characters"],
-    ["correct horse", "bosun is yours"],
+    ["short", "a password must have at least 8 characters"],
+    ["correct horse", "You are registered as bosun"],
   ] as const) {
     await password.fill(typed);
     await page.keyboard.press("Enter");
@@ -43,14 +43,14 @@ test("a password that is begun in the box goes on where nobody sees it", async (
   const page = await chatty.open();
   await box(page).pressSequentially("/login ann correct horse");
   expect(await page.getByLabel("Password").inputValue()).toBe("correct horse");
-  expect(await page.getByLabel("Its name").inputValue()).toBe("ann");
+  expect(await page.getByLabel("Account nickname").inputValue()).toBe("ann");
   expect(JSON.stringify(await acts(page))).not.toContain("horse");
 });
 
 test("another password that is begun in the box goes on there, too", async () => {
   const page = await chatty.open();
   await box(page).pressSequentially("/password old horse");
-  expect(await page.getByLabel("The present one").inputValue()).toBe("old horse");
+  expect(await page.getByLabel("Current password").inputValue()).toBe("old horse");
   expect(JSON.stringify(await acts(page))).not.toContain("horse");
 });
 
@@ -78,7 +78,7 @@ test("the owner frees the name of somebody who is gone", async () => {
 
 test("among all people, too, the owner frees the names of guests who are away, and no others", async () => {
   const page = await chatty.open("/?scene=owner");
-  await page.getByRole("button", { name: "bosun about me" }).click();
+  await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "Manage people and rooms" }).click();
   const free = (nick: string) =>
     page.locator("dialog details", { hasText: nick }).locator("button", { hasText: "Release name" });
@@ -94,7 +94,7 @@ test("a private group is made of those who are clicked and those who are typed",
   await page.getByRole("button", { name: "Browse or create" }).click();
   await page.getByRole("button", { name: "start a private group" }).click();
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
-  await page.getByLabel("Others, by name").fill("ann, @bob");
+  await page.getByLabel("Add others by nickname").fill("ann, @bob");
   await page.keyboard.press("Enter");
   expect(await acts(page)).toContainEqual({ run_command: "/group cook ann @bob" });
 });
@@ -209,8 +209,8 @@ test("calls that nobody could hear do not sound all at once later", async () => 
     };
     window.AudioContext = Stub as unknown as typeof AudioContext;
   });
-  await page.getByRole("button", { name: "bosun about me" }).click();
-  const onAndOff = page.getByRole("switch", { name: "With a sound" });
+  await page.getByRole("button", { name: "bosun profile and settings" }).click();
+  const onAndOff = page.getByRole("switch", { name: "Play a sound" });
   for (let nth = 0; nth < 5; nth++) await onAndOff.click();
   expect(await page.evaluate(() => window.notes)).toBe(2);
 });

@@ -96,7 +96,7 @@ test("lines that come while one reads back are counted, and a click leads there"
 
 test("new lines far above are told of until they were seen, and a click leads to the first", async () => {
   const page = await chatty.open("/?history=300");
-  const above = page.getByRole("button", { name: "new lines above" });
+  const above = page.getByRole("button", { name: "Jump to first unread" });
   expect(await above.count()).toBe(0);
   await page.evaluate(() => {
     const deck = window.ship.place({ room: "room-deck" });

@@ -19,7 +19,7 @@ test("Browse or create lists rooms, searches names and topics, and joins with on
 
 test("a private room is created by name, and a refusal keeps the form as it is", async () => {
   const page = await chatty.open("/", PHONE);
-  await page.getByRole("button", { name: "Rooms and people" }).tap();
+  await page.getByRole("button", { name: "Conversations" }).tap();
   await page.getByRole("button", { name: "Browse or create" }).tap();
   await page.getByRole("radio", { name: "Private" }).check();
   await page.getByLabel("Room name").fill("cargo");
@@ -52,21 +52,21 @@ test("on a phone the list's button shows unread messages and new rooms", async (
       Object.assign(window.ship.place(id) ?? {}, { unread: 0, calls: 0 });
     window.ship.changed();
   });
-  expect(await badge()).toEqual(["Rooms and people", false]);
+  expect(await badge()).toEqual(["Conversations", false]);
   await page.evaluate(() => {
     window.ship.added = ["watch-plan"];
     window.ship.changed();
   });
-  expect(await badge()).toEqual(["Rooms and people, a new room", true]);
+  expect(await badge()).toEqual(["Conversations, a new room", true]);
   await hear(page, "soup!", { room: "room-engine-room" });
-  expect(await badge()).toEqual(["Rooms and people, unread messages", true]);
+  expect(await badge()).toEqual(["Conversations, unread messages", true]);
 });
 
 test("on a phone Back leads from a conversation to the list, and from there out of the app", async () => {
   const page = await chatty.open("/", PHONE);
   for (const name of ["galley", "deck"]) {
     await page.goBack();
-    await page.getByRole("dialog", { name: "Rooms and people" }).getByRole("button", { name }).tap();
+    await page.getByRole("dialog", { name: "Conversations" }).getByRole("button", { name }).tap();
     await drawn(page);
     expect(await heading(page)).toBe(name);
   }

@@ -117,7 +117,7 @@ test("what was not understood may be a password, and is not brought back", async
   const page = await chatty.open();
   await box(page).fill("/logni ann correct horse");
   await page.keyboard.press("Enter");
-  await page.getByText("there is no /logni").waitFor();
+  await page.getByText("Unknown command /logni").waitFor();
   await box(page).fill("");
   await page.keyboard.press("ArrowUp");
   expect(await box(page).inputValue()).toBe("");
@@ -135,7 +135,7 @@ test("Tab completes a name, offers several, and else leads on", async () => {
   expect(await box(page).inputValue()).toBe("cook: ask @skipper ");
   await page.keyboard.press("Tab");
   expect(
-    await page.getByRole("button", { name: "Say" }).evaluate((say) => say === document.activeElement),
+    await page.getByRole("button", { name: "Send" }).evaluate((say) => say === document.activeElement),
   ).toBe(true);
 });
 
@@ -154,9 +154,9 @@ test("a line that was not said can be said again or taken away", async () => {
   await page.evaluate(() => (window.ship.refusal = "you are muted here"));
   await box(page).fill("drop it");
   await page.keyboard.press("Enter");
-  await page.getByText("not said: you are muted here").waitFor();
+  await page.getByText("not sent: you are muted here").waitFor();
   await page.evaluate(() => (window.ship.refusal = ""));
-  await page.getByRole("button", { name: "say again" }).click();
+  await page.getByRole("button", { name: "retry" }).click();
   await drawn(page);
   expect((await texts(page)).filter((text) => text.startsWith("drop it"))).toHaveLength(1);
 });
@@ -165,7 +165,7 @@ test("one goes on writing after a form that is done", async () => {
   const page = await chatty.open();
   await box(page).pressSequentially("/register ann correct horse");
   await page.keyboard.press("Enter");
-  await page.getByText("is yours, wherever you log in").waitFor();
+  await page.getByText("You are registered as").waitFor();
   await page.keyboard.press("Escape");
   await page.keyboard.type("hi");
   expect(await box(page).inputValue()).toBe("hi");
@@ -174,9 +174,9 @@ test("one goes on writing after a form that is done", async () => {
 test("whoever may not write is told why, and what he has half said stays", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^watch-plan/ }).click();
-  expect(await box(page).getAttribute("placeholder")).toBe("only the founder and ops write in watch-plan");
+  expect(await box(page).getAttribute("placeholder")).toBe("Only moderators can post in watch-plan");
   await box(page).fill("but");
   await hear(page, "soup!");
-  await page.getByText("only the founder and ops write").waitFor();
+  await page.getByText("Only moderators can post").waitFor();
   expect(await box(page).inputValue()).toBe("but");
 });

@@ -12,7 +12,7 @@ function cluster(...sessions: (number | null)[]): Status[] {
   return sessions.map((sessions, at) => {
     const server = NAMES[at] ?? "";
     if (sessions === null)
-      return { server, address: "127.0.0.1:7400", state: "down", reason: "its process is gone" };
+      return { server, address: "127.0.0.1:7400", state: "down", reason: "connection refused" };
     const links = NAMES.filter((name) => name !== server).map((name) => ({
       server: name,
       state: "up",
@@ -35,13 +35,13 @@ function cluster(...sessions: (number | null)[]): Status[] {
 
 test("one look says whether all is well", () => {
   const title = (...sessions: (number | null)[]) => verdictOf(cluster(...sessions)).title;
-  expect(title(1, 1, 1)).toBe("All is well.");
-  expect(title(null, 1, 1)).toBe("s1 is down. s2 and s3 carry on.");
-  expect(title(null, null, 1)).toBe("s1 and s2 are down. Only s3 answers.");
-  expect(title(null, null, null)).toBe("No server answers.");
+  expect(title(1, 1, 1)).toBe("All servers are healthy.");
+  expect(title(null, 1, 1)).toBe("s1 is down. s2 and s3 are still running.");
+  expect(title(null, null, 1)).toBe("s1 and s2 are down. Only s3 is running.");
+  expect(title(null, null, null)).toBe("All servers are down.");
   const cut = cluster(1, 1, 1);
   for (const link of cut[1]?.links ?? []) link.state = link.server === "s3" ? "suspect" : "up";
-  expect(verdictOf(cut).title).toBe("s2 and s3 do not hear each other.");
+  expect(verdictOf(cut).title).toBe("s2 and s3 can't reach each other.");
 });
 
 test("what happened is told, with the people who went on elsewhere", () => {
@@ -55,8 +55,8 @@ test("what happened is told, with the people who went on elsewhere", () => {
     story.take(all, 1000 * (at + 1));
   }
   expect(story.events.map((event) => event.text)).toEqual([
-    "s1 is back, after 2 s.",
-    "s1 stopped answering. 14 people were on it. They were on s2 and s3 within 1 s.",
+    "s1 is back up after 2 s.",
+    "s1 stopped responding. 14 users were connected to it. They reconnected to s2 and s3 within 1 s.",
   ]);
 });
 
@@ -70,7 +70,7 @@ test.each([
     story.take(all, 1000 * (at + 1));
   }
   expect(story.events.at(-1)?.text).toBe(
-    `s1 stopped answering. 2 people were on it. They were on ${names} within 1 s.`,
+    `s1 stopped responding. 2 users were connected to it. They reconnected to ${names} within 1 s.`,
   );
 });
 
@@ -85,17 +85,17 @@ test("a server that is killed is seen from elsewhere, also when it is the page's
   for (const site of sites) site.answer("/live.json", told);
   own.answer("/cluster.json", () => JSON.stringify({ name: "s1", pages: [own.address, other.address] }));
   const page = await own.open("/#1-pass");
-  await page.getByRole("heading", { name: "All is well." }).waitFor();
+  await page.getByRole("heading", { name: "All servers are healthy." }).waitFor();
   expect(page.url()).toBe(`${own.address}/`);
   // It asks each second by this clock, which is put forward.
   await page.clock.install();
   await page.reload();
-  await page.getByRole("heading", { name: "All is well." }).waitFor();
+  await page.getByRole("heading", { name: "All servers are healthy." }).waitFor();
   all = cluster(null, 1, 1);
   own.answer("/live.json", () => null);
   await page.clock.fastForward(1000);
-  await page.getByRole("heading", { name: "s1 is down. s2 and s3 carry on." }).waitFor();
+  await page.getByRole("heading", { name: "s1 is down. s2 and s3 are still running." }).waitFor();
   other.answer("/live.json", () => null);
   await page.clock.fastForward(1000);
-  await page.getByRole("heading", { name: "No server answers this page." }).waitFor();
+  await page.getByRole("heading", { name: "This page can't reach any server." }).waitFor();
 });
