@@ -1,4 +1,6 @@
-//! The command line.
+//! Command-line arguments and their help texts.
+
+mod help;
 
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
@@ -12,40 +14,39 @@ use clap::{Parser, Subcommand, ValueEnum};
 
 use crate::{Trouble, out};
 
-/// Talk with people on a chatty cluster. Without a command it is a chat in this terminal.
+/// The chatty client. Run it without a command to chat in this terminal.
 #[derive(Debug, Parser)]
-#[command(name = "chatty", version, max_term_width = 100)]
+#[command(name = "chatty", version, max_term_width = 100, help_template = help::template())]
 pub struct Args {
-    /// The cluster: its chatty:// URL, or the folder with its `client.toml` [default: .chatty, else the cluster
-    /// that `chatty-server up` made, else the last one that you came to by a link or `login`].
+    /// The cluster's chatty:// URL, or the directory with its `client.toml` [default: .chatty, then the cluster
+    /// created by `chatty-server up`, then the last one you joined by link or `login`].
     #[arg(long, global = true, value_name = "DIR|URL", env = "CHATTY_CLUSTER")]
     cluster: Option<String>,
 
-    /// The server to connect to first. `history`, `rooms`, `who`, `pins` and `people` ask only this one; `status`
-    /// and `verify` ask all.
+    /// The server to connect to first. `history`, `rooms`, `who`, `pins` and `people` query only this server;
+    /// `status` and `verify` query all.
     #[arg(long, global = true, value_name = "NAME|ADDR")]
     pub server: Option<String>,
 
-    /// Who you are: your account of that name on this computer, or a new one [default: $CHATTY_NICK, else
-    /// your login name].
+    /// Your nickname. Selects that account on this computer, or creates one [default: $CHATTY_NICK, then your
+    /// login name].
     #[arg(long, global = true)]
     nick: Option<String>,
 
-    /// The file with your account [default: one for each cluster and nick in your state folder].
+    /// Your account file [default: one per cluster and nickname, in your state directory].
     #[arg(long, global = true, value_name = "FILE")]
     identity: Option<PathBuf>,
 
-    /// A file that keeps your messages until they are replicated: what a crash cuts short is sent at the next
-    /// start. For `send`, `dm` and the chat in the terminal, which keeps one even without this.
-    #[arg(long, global = true, value_name = "FILE")]
+    /// A file that stores your messages until they are replicated, so that they are resent after a crash. For
+    /// `send`, `dm` and interactive chat, which has an outbox by default.
+    #[arg(long = "outbox", alias = "state", global = true, value_name = "FILE")]
     state: Option<PathBuf>,
 
-    /// Print JSON, one object on each line (see docs/scripts.md).
+    /// Print JSON, one object per line (see docs/scripts.md).
     #[arg(long, global = true)]
     pub json: bool,
 
-    /// Talk line by line, for screen readers and simple terminals. Only without a command; through a pipe it is
-    /// always so.
+    /// Chat line by line instead of full screen, for screen readers and simple terminals.
     #[arg(long)]
     pub plain: bool,
 
@@ -55,28 +56,30 @@ pub struct Args {
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Become a member of a room. If there is none of that name, it is made.
+    /// Join a room, creating it if it doesn't exist.
     Join {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// How many of its last messages to show.
+        /// How many recent messages to show.
         #[arg(long, value_name = "X", default_value_t = 0)]
         last: u64,
     },
-    /// Leave a room for good, on all your devices.
+    /// Leave a room on all your devices.
     Leave {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Make a room, even if its name was once that of another one.
+    /// Create a room, even if another room used to have the name.
     New {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Give a room another name; it is still found by the old one. For ops.
+    /// Rename a room.
+    ///
+    /// For moderators. The old name still leads to the room.
     Rename {
         /// The room's name.
         #[arg(value_parser = room_name)]
@@ -85,21 +88,23 @@ pub enum Command {
         #[arg(value_name = "NEW", value_parser = room_name)]
         new: String,
     },
-    /// Delete a room with all that was said in it. For its founder, while all servers are linked.
+    /// Delete a room and all its messages.
+    ///
+    /// For the room's founder. All servers must be connected to each other.
     Delete {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Go by another name.
+    /// Change your nickname.
     Nick {
         /// The new name.
         #[arg(value_name = "NEW")]
         new: String,
     },
-    /// Give your account a name that stays yours, and a password to log in with on any computer.
+    /// Reserve your name and set a password, so you can log in anywhere.
     Register {
-        /// The name [default: the one you go by].
+        /// The name to register [default: your current nickname].
         #[arg(value_name = "NAME")]
         name: Option<String>,
         #[command(flatten)]
@@ -113,55 +118,55 @@ pub enum Command {
         #[command(flatten)]
         from: PasswordFrom,
     },
-    /// Set a new password. All your other devices have to log in again.
+    /// Change your password and log out your other devices.
     Password {
         #[command(flatten)]
         from: PasswordFrom,
     },
-    /// List the devices on which you are logged in.
+    /// List the devices you are logged in on, or log one out.
     Devices {
-        /// Log out one that you lost, by its id in the list.
-        #[arg(long, value_name = "ID", value_parser = device)]
+        /// Log out the device with this ID.
+        #[arg(long = "revoke", alias = "take-back", value_name = "ID", value_parser = device)]
         take_back: Option<DeviceId>,
     },
-    /// Say something in a room.
+    /// Send a message to a room.
     Send {
-        /// The room's name, or @ and somebody's nick.
+        /// The room's name, or @NICK for a direct message.
         #[arg(value_parser = room_name)]
         room: String,
-        /// The message; `-` stands for all of standard input. Put `--` before a text that begins with a dash.
+        /// The message, or `-` to read it from standard input. Put `--` before a message that starts with a dash.
         #[arg(required_unless_present = "stdin", conflicts_with = "stdin")]
         text: Option<String>,
-        /// Send each line of standard input as a message; blank ones are skipped.
+        /// Send each line of standard input as a message, skipping blank lines.
         #[arg(long)]
         stdin: bool,
-        /// How safe a message must be before its first receipt.
+        /// How durable a message must be before it is first acknowledged.
         #[arg(long, value_enum, default_value_t = Safety::Replicated)]
         level: Safety,
     },
-    /// Say something to one person.
+    /// Send a direct message.
     Dm {
-        /// The person's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK")]
         whom: String,
-        /// The message; `-` stands for all of standard input. Put `--` before a text that begins with a dash.
+        /// The message, or `-` to read it from standard input. Put `--` before a message that starts with a dash.
         text: String,
     },
-    /// Show what happens in rooms from now on, and your direct messages.
+    /// Follow new messages in rooms, and your direct messages.
     Tail {
         /// The rooms' names.
         #[arg(required = true, value_name = "ROOM", value_parser = room_name)]
         rooms: Vec<String>,
-        /// How many of the last messages of each room to show first.
+        /// How many recent messages of each room to show first.
         #[arg(long, value_name = "X", default_value_t = 0)]
         last: u64,
-        /// End after this many seconds without anything to show.
+        /// Exit after this many seconds without activity.
         #[arg(long, value_name = "SECONDS", value_parser = seconds)]
         until_idle: Option<Duration>,
     },
-    /// Show the last messages of a room, or of a conversation (@NICK).
+    /// Show recent messages of a room or a direct conversation.
     History {
-        /// The room's name, or @ and the nick of somebody you talk with.
+        /// The room's name, or @NICK for your direct messages with that user.
         #[arg(value_name = "ROOM|@NICK", value_parser = room_name)]
         room: String,
         /// How many messages to show.
@@ -170,30 +175,32 @@ pub enum Command {
     },
     /// List the rooms.
     Rooms,
-    /// List who is in a room, and at which servers.
+    /// List a room's members and the servers they are connected to.
     Who {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Put somebody out of a room until he joins again. For ops.
+    /// Remove a user from a room.
+    ///
+    /// For moderators. The user can rejoin a public room; use `ban` to prevent that.
     Kick {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// The person's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK")]
         whom: String,
-        /// Why; everybody in the room is told.
+        /// The reason, shown to everyone in the room.
         reason: Option<String>,
     },
-    /// Make somebody an op, who looks after the room. For ops.
+    /// Make a user a moderator of a room.
     Op(InRoom),
-    /// Make an op an ordinary member again. For ops.
+    /// Make a moderator a regular member again.
     Deop(InRoom),
     #[command(flatten)]
     Order(crate::moderation::Order),
-    /// Show a room's topic, or set it.
+    /// Show or set a room's topic.
     Topic {
         /// The room's name.
         #[arg(value_parser = room_name)]
@@ -201,38 +208,40 @@ pub enum Command {
         /// The new topic ("" clears it).
         text: Option<String>,
     },
-    /// Pin a message of a room: everybody who joins is shown it. For ops.
+    /// Pin a message, so that everyone who joins the room sees it.
     Pin {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// The message: its `mid`, as `history --json` shows it.
+        /// The message ID: `mid` in the output of `history --json`.
         #[arg(value_name = "MID", value_parser = mid)]
         message: Mid,
     },
-    /// Take a pinned message down. For ops.
+    /// Unpin a message.
     Unpin {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// The message: its `mid`, as `pins --json` shows it.
+        /// The message ID: `mid` in the output of `pins --json`.
         #[arg(value_name = "MID", value_parser = mid)]
         message: Mid,
     },
-    /// Show the pinned messages of a room.
+    /// Show a room's pinned messages.
     Pins {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
     },
-    /// Set how long a room's messages are kept; older ones can no longer be read. For ops.
+    /// Set how long a room's messages are kept.
     ///
-    /// This is not secure erasure: their text can stay in the servers' database files and in backups.
+    /// For moderators. Older messages can no longer be read. This is not secure erasure: their text can remain in the
+    /// servers' database files and in backups.
+    #[command(name = "retention", alias = "keep")]
     Keep {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// For how many days to keep a message.
+        /// How many days to keep each message.
         #[arg(long)]
         days: Option<u64>,
         /// How many of the newest messages to keep (a few more may stay for a while).
@@ -242,116 +251,118 @@ pub enum Command {
         #[arg(long, conflicts_with_all = ["days", "messages"], required_unless_present_any = ["days", "messages"])]
         forever: bool,
     },
-    /// Become the owner of the cluster, by the link that `chatty-server` printed.
+    /// Become the owner, using the link that `chatty-server` printed.
     Own {
-        /// The link. Better leave it out, and paste it when you are asked: others on this machine can see arguments.
+        /// The link. It is safer to omit it and paste it at the prompt: other users of this machine can see arguments.
         #[arg(default_value = "-")]
         link: String,
     },
-    /// Make a link that lets people in.
+    /// Create an invitation link.
     Invite {
-        /// The room that it leads to: you have to be an op there. Without a room it leads into the cluster: only its
-        /// owner and inviters can make such a link.
+        /// The room to invite people to, which you must moderate. Without a room, the link invites people to the
+        /// cluster; only the owner and inviters can create those.
         #[arg(value_parser = room_name)]
         room: Option<String>,
-        /// For how many days it is good.
+        /// Days until the link expires.
         #[arg(long, value_name = "N", default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=366))]
         days: u32,
         /// How many people may use it.
         #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
         people: u32,
     },
-    /// List or revoke invitations: your own, and those to rooms that you moderate. The owner sees all.
+    /// List or revoke invitations.
+    ///
+    /// You see your own invitations and those to rooms that you moderate. The owner sees all.
     Invitations(crate::invitations::Options),
     /// Show the chat's name, or set it if you are the owner.
     ChatName {
         /// The new name, which the web app and invitations show. An empty one removes it.
         name: Option<String>,
     },
-    /// Open a link: join with an invitation, or set a new password with a reset link.
+    /// Accept an invitation, or set a new password with a reset link.
     Accept {
-        /// The link. Better leave it out, and paste it when you are asked: others on this machine can see arguments.
+        /// The link. It is safer to omit it and paste it at the prompt: other users of this machine can see arguments.
         #[arg(default_value = "-")]
         link: String,
         #[command(flatten)]
         from: PasswordFrom,
     },
-    /// Make a link with which a user sets a new password. For the cluster's owner.
+    /// Create a password reset link for a user.
     ///
     /// The link works once, for a day, and replaces any earlier one. Using it logs out all the user's devices, and tells
     /// them who made it.
     ResetPassword {
-        /// The user's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK")]
         whom: String,
     },
-    /// List everybody who has an account. For the cluster's owner.
+    /// List all accounts.
     People {
-        /// List all rooms instead, and how many members and ops each has.
+        /// List all rooms instead, with their numbers of members and moderators.
         #[arg(long)]
         rooms: bool,
     },
-    /// Shut somebody out of the cluster; what he said stays. For the cluster's owner.
+    /// Suspend a user from the cluster. Their messages remain.
     Suspend {
-        /// The person's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK")]
         whom: String,
-        /// Why; he is told.
+        /// The reason, shown to the user.
         reason: Option<String>,
-        /// For how many days [default: for good].
+        /// How many days the suspension lasts [default: permanently].
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=36_500))]
         days: Option<u32>,
-        /// Let him in again.
-        #[arg(long, conflicts_with_all = ["days", "reason"])]
+        /// Lift the suspension.
+        #[arg(long = "lift", alias = "end", conflicts_with_all = ["days", "reason"])]
         end: bool,
     },
-    /// Let others take the name of a guest who is gone. For the cluster's owner.
+    /// Free an absent guest's name, so that others can take it.
     Free {
         /// The guest's name.
         #[arg(value_name = "NICK")]
         whom: String,
     },
-    /// Make somebody an op of a room that has none left, or give him an office in the cluster. For its owner.
+    /// Appoint a moderator for a room without one, or assign a cluster role.
     Appoint {
-        /// The room's name; with --as, the nick of who gets the office.
+        /// The room's name; with --as, the nickname of the user who gets the role.
         #[arg(value_name = "ROOM|NICK", value_parser = room_name)]
         first: String,
-        /// The person's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK", conflicts_with = "office")]
         whom: Option<String>,
-        /// The office.
-        #[arg(long = "as", value_enum)]
+        /// The cluster role to assign.
+        #[arg(long = "as", value_name = "ROLE", value_enum)]
         office: Option<Office>,
     },
-    /// Show every server of the cluster. Fails if none answers.
+    /// Show the status of every server. Fails if none responds.
     Status {
-        /// Fail unless every server is ready and linked to all others.
+        /// Fail unless every server is ready and connected to all the others.
         #[arg(long)]
         strict: bool,
     },
-    /// Have every server check its whole disk, and compare what they show.
+    /// Check every server's stored data and compare the servers.
     Verify,
-    /// Measure how fast the cluster is. Fails if a message is lost or repeated.
+    /// Benchmark the cluster. Fails if a message is lost or duplicated.
     Bench(crate::bench::Plan),
 }
 
-/// Somebody in a room.
+/// The arguments of a command that acts on a user in a room.
 #[derive(Debug, clap::Args)]
 pub struct InRoom {
     /// The room's name.
     #[arg(value_parser = room_name)]
     pub room: String,
-    /// The person's nick.
+    /// The user's nickname.
     #[arg(value_name = "NICK")]
     pub whom: String,
 }
 
-/// Where a command gets its passwords.
+/// Where a command reads passwords from.
 #[derive(Debug, clap::Args)]
 pub struct PasswordFrom {
-    /// A file with the password; for `password` with the present one in the first line, and the new one in the
-    /// second [default: you are asked at the terminal, or it is read from standard input]. It cannot be an
-    /// argument, which others could see.
+    /// A file that contains the password. For `password`, put the current one on the first line and the new one on
+    /// the second [default: prompt at the terminal, or read standard input]. Passwords are never arguments, because
+    /// other users could see them.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
 }
@@ -362,14 +373,14 @@ impl PasswordFrom {
     }
 }
 
-/// What somebody is for the cluster.
+/// A user's role in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Office {
-    /// The owner of the cluster, in your place.
+    /// Transfer ownership of the cluster to the user.
     Owner,
-    /// Somebody who may invite people to the cluster.
+    /// Let the user invite people to the cluster.
     Inviter,
-    /// No office: an inviter becomes like everybody else.
+    /// Make an inviter a regular member again.
     Member,
 }
 
@@ -383,12 +394,12 @@ impl From<Office> for Rank {
     }
 }
 
-/// See [`Level`].
+/// The command-line form of [`Level`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Safety {
-    /// On one server's disk.
+    /// Stored on one server.
     Stored,
-    /// On a majority of the servers' disks.
+    /// Stored on a majority of servers.
     Replicated,
 }
 
@@ -408,25 +419,25 @@ pub fn room_name(text: &str) -> Result<String, Infallible> {
 }
 
 fn mid(text: &str) -> Result<Mid, &'static str> {
-    text.parse().map_err(|_| "no message has such an id; history --json shows the mid of each")
+    text.parse().map_err(|_| "not a message ID; see `mid` in `chatty history --json`")
 }
 
 fn device(text: &str) -> Result<DeviceId, &'static str> {
-    text.parse().map_err(|_| "no device has such an id; `chatty devices` shows them")
+    text.parse().map_err(|_| "not a device ID; `chatty devices` lists them")
 }
 
 pub fn seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse::<f64>().ok();
     let seconds = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-    seconds.ok_or_else(|| "no number of seconds; say 30, or 0.5".to_owned())
+    seconds.ok_or_else(|| "expected a number of seconds, such as 30 or 0.5".to_owned())
 }
 
-/// Where a command's answers may come from when `--server` is given.
+/// Which servers may respond to a command when `--server` is given.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answers {
-    /// It begins there and moves when it must.
+    /// Start at that server, and fail over if necessary.
     Anywhere,
-    /// From that server alone, which is waited for.
+    /// Use only that server, waiting for it if necessary.
     ThatServer,
 }
 
@@ -454,7 +465,7 @@ impl Args {
         };
         if self.nick.is_none() && self.identity.is_none() && identity::known_nick().is_none() {
             out::note(
-                "you have no login name here, so you are a guest: say who you are with --nick",
+                "You have no login name here, so you appear as a guest. Choose a name with --nick.",
             );
         }
         let outbox = self.outbox()?;
@@ -462,17 +473,17 @@ impl Args {
         Ok(Options { nick, identity, start, outbox, direct: Direct::Ignore, patience })
     }
 
-    /// Where what is said is kept.
+    /// Where messages are stored until they are replicated.
     ///
     /// # Errors
-    /// `--state` with a command that says nothing.
+    /// `--outbox` was given with a command that sends no messages.
     pub fn outbox(&self) -> Result<OutboxAt, Trouble> {
         match (&self.state, &self.command) {
             (Some(file), None | Some(Command::Send { .. } | Command::Dm { .. })) => {
                 Ok(OutboxAt::File(file.clone()))
             }
             (Some(_), Some(_)) => {
-                let why = "--state is for send, dm and the session in the terminal";
+                let why = "--outbox (--state) works only with send, dm and interactive chat";
                 Err(Trouble::Usage(why.into()))
             }
             (None, None) => Ok(OutboxAt::BesideIdentity),
@@ -489,6 +500,36 @@ mod tests {
     #[test]
     fn the_command_line_is_well_formed() {
         Args::command().debug_assert();
+    }
+
+    #[test]
+    fn released_names_are_hidden_aliases() {
+        let parse = |line: &str| {
+            let args = Args::try_parse_from(format!("chatty {line}").split(' '));
+            format!("{:?}", args.unwrap_or_else(|error| panic!("{line}: {error}")))
+        };
+        let device = DeviceId::new(7).to_string();
+        for (line, standard, released) in [
+            ("devices NAME DEVICE", "--revoke", "--take-back"),
+            ("room tea NAME", "--private", "--invited"),
+            ("room tea NAME", "--public", "--open"),
+            ("room tea --writers NAME", "moderators", "ops"),
+            ("suspend bob NAME", "--lift", "--end"),
+            ("send tea hi NAME FILE", "--outbox", "--state"),
+            ("NAME tea bob", "add", "let-in"),
+            ("NAME tea bob", "transfer", "hand-over"),
+            ("NAME tea --forever", "retention", "keep"),
+        ] {
+            let line = line.replace("DEVICE", &device);
+            let [new, old] = [standard, released].map(|name| parse(&line.replace("NAME", name)));
+            assert_eq!(new, old, "{released}");
+
+            let command = line.split(' ').next().filter(|word| *word != "NAME");
+            let words = ["chatty"].into_iter().chain(command).chain(["--help"]);
+            let help = Args::try_parse_from(words).unwrap_err().to_string();
+            let shows = |name| help.split([' ', '\n', ':', ',']).any(|word| word == name);
+            assert!(shows(standard) && !shows(released), "{standard}, {released}:\n{help}");
+        }
     }
 
     #[test]
@@ -573,7 +614,7 @@ mod tests {
     #[test]
     fn what_is_no_mid_is_told_with_where_they_are() {
         let wrong = Args::try_parse_from(["chatty", "pin", "lobby", "3"]).unwrap_err().to_string();
-        assert!(wrong.contains("history --json shows the mid of each"), "{wrong}");
+        assert!(wrong.contains("see `mid` in `chatty history --json`"), "{wrong}");
         let right = "01a297fd-1f92-7503-8f4d-156450674e7b";
         assert!(Args::try_parse_from(["chatty", "unpin", "lobby", right]).is_ok());
     }

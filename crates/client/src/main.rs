@@ -1,4 +1,4 @@
-//! `chatty`: talk in a terminal, or from scripts. See `docs/client.md`.
+//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/client.md`.
 
 mod accounts;
 mod args;
@@ -35,18 +35,18 @@ use clap::Parser as _;
 use args::{Args, Command, InRoom};
 use commands::Run;
 
-/// A fifth of a busy server's time went into allocating: see `docs/performance.md`.
+/// With the system allocator, a busy server spent a fifth of its time allocating. See `docs/performance.md`.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Why the program ends without success: a line for a person, or nothing if it was told already.
+/// An error that ends the program.
 #[derive(Debug)]
 enum Trouble {
-    /// To be written to standard error.
+    /// A message for standard error: exit code 1.
     Say(String),
-    /// The arguments make no sense: exit code 2.
+    /// Invalid arguments: exit code 2.
     Usage(String),
-    /// Told already, or nobody is left to be told.
+    /// Exit code 1 without a message: it was already reported, or the output is closed.
     Silent,
 }
 
@@ -62,7 +62,7 @@ fn main() -> ExitCode {
     let result = match runtime {
         Ok(runtime) => {
             let result = runtime.block_on(run(args));
-            // A thread may still be waiting for standard input: nobody waits for it.
+            // A thread may still be blocked on standard input, so don't wait for it.
             runtime.shutdown_background();
             result
         }
@@ -82,14 +82,14 @@ fn main() -> ExitCode {
     }
 }
 
-/// Whether somebody sits at a terminal, and not a program at a pipe.
+/// Whether standard input and output are both terminals.
 fn has_person() -> bool {
     std::io::stdin().is_terminal() && std::io::stdout().is_terminal()
 }
 
 async fn run(args: Args) -> Result<(), Trouble> {
     args.outbox()?;
-    // A link says by itself where it leads.
+    // A link includes its cluster's address.
     let (cluster, secret) = match link::given(&args)? {
         Some((cluster, secret)) => (cluster, secret),
         None => (args.cluster()?, Secret::default()),

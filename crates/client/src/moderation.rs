@@ -14,57 +14,59 @@ use crate::objects::DoneObject;
 
 #[derive(Debug, Subcommand)]
 pub enum Order {
-    /// Put somebody out of a room and keep him out. For ops.
+    /// Remove a user from a room and prevent them from rejoining.
     Ban {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// The person's nick.
+        /// The user's nickname.
         #[arg(value_name = "NICK")]
         whom: String,
-        /// Why; everybody in the room is told.
+        /// The reason, shown to everyone in the room.
         reason: Option<String>,
-        /// For how long, as in 30m, 2h, 7d or 2w [default: for good].
+        /// How long the ban lasts, such as 30m, 2h, 7d or 2w [default: permanently].
         #[arg(long = "for", value_name = "TIME", value_parser = lasts)]
         time: Option<Duration>,
     },
-    /// Lift a ban, so that somebody may come again. For ops.
+    /// Lift a ban.
     Unban(InRoom),
-    /// Let somebody only read in a room, not write. For ops.
+    /// Make a room read-only for a user.
     Quiet(InRoom),
-    /// Let somebody write again. For ops.
+    /// Let a user post in a room again.
     Unquiet(InRoom),
-    /// Set who may come into a room, who sees it in the list of rooms, and who may write there. For ops.
+    /// Set who can join a room, see it listed, and post in it.
     Room {
         /// The room's name.
         #[arg(value_parser = room_name)]
         room: String,
-        /// Anybody may come in, and read all that was said there before.
-        #[arg(long, conflicts_with = "invited")]
+        /// Let anyone join the room and read all its earlier messages.
+        #[arg(long = "public", alias = "open", conflicts_with = "invited")]
         open: bool,
-        /// Only people who are let in may come. Members stay, and nobody else learns anything about it.
-        #[arg(long)]
+        /// Let only invited users join. Current members stay; nobody else can see what happens in the room.
+        #[arg(long = "private", alias = "invited")]
         invited: bool,
-        /// Show it in the list of rooms; of a room by invitation only the name.
+        /// Show the room in the room list. For a private room, only the name is shown.
         #[arg(long, conflicts_with = "hidden")]
         listed: bool,
-        /// Show it in the list only to people who are in it, or were let in.
+        /// List the room only for its members and invited users.
         #[arg(long)]
         hidden: bool,
-        /// Who may write.
+        /// Who can post.
         #[arg(long, value_enum, value_name = "WHO", required_unless_present_any = ["open", "invited", "listed", "hidden"])]
         writers: Option<Who>,
     },
-    /// Let somebody join a room that is by invitation. For ops.
+    /// Let a user join a private room.
+    #[command(name = "add", alias = "let-in")]
     LetIn(InRoom),
-    /// Make a member of your room its founder; you stay an op.
+    /// Make another member the room's founder. You remain a moderator.
+    #[command(name = "transfer", alias = "hand-over")]
     HandOver(InRoom),
-    /// Make a room by invitation, with these people in it.
+    /// Create a private room with the given users.
     Group {
-        /// The nicks of the people in it besides you.
+        /// The nicknames of the other members.
         #[arg(required = true, value_name = "NICK")]
         people: Vec<String>,
-        /// Its name [default: the names of its people].
+        /// The room's name [default: the members' names].
         #[arg(long, value_name = "ROOM", value_parser = room_name)]
         name: Option<String>,
     },
@@ -73,13 +75,14 @@ pub enum Order {
 /// See [`Writers`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Who {
-    /// Everybody who may be in it.
+    /// Everyone who can access the room.
     All,
     /// Members.
     Members,
-    /// People who have registered their names, and ops.
+    /// Registered users and moderators.
     Registered,
-    /// The founder and ops.
+    /// The founder and moderators.
+    #[value(name = "moderators", alias = "ops")]
     Ops,
 }
 

@@ -60,62 +60,60 @@ pub struct Plan {
     /// How many clients send [default: all].
     #[arg(long, value_name = "N")]
     senders: Option<usize>,
-    /// Open loop: how many messages a second all senders send together.
+    /// Open loop: messages per second, across all senders.
     #[arg(long, value_name = "R", default_value_t = 200.0, conflicts_with = "window")]
     rate: f64,
-    /// Closed loop: how many messages each sender has unanswered at any time.
+    /// Closed loop: unacknowledged messages per sender.
     #[arg(long, value_name = "W")]
     window: Option<usize>,
-    /// How many bytes each message has.
+    /// The size of each message.
     #[arg(long, value_name = "BYTES", default_value_t = 128)]
     body: usize,
-    /// For how many seconds to measure.
+    /// How many seconds to measure.
     #[arg(long, value_name = "S", default_value = "10", value_parser = seconds)]
     seconds: Duration,
-    /// For how many seconds to send before that.
+    /// How many seconds to warm up first.
     #[arg(long, value_name = "S", default_value = "2", value_parser = seconds)]
     warmup: Duration,
-    /// How safe a message must be to count as answered.
+    /// How durable a message must be to count as acknowledged.
     #[arg(long, value_enum, default_value_t = Safety::Replicated)]
     level: Safety,
-    /// How many threads run the clients [default: one for each core]. If servers run on this machine, too, a
-    /// single one gets less than its share.
+    /// How many threads run the clients [default: one per core]. If servers also run on this machine, a single
+    /// thread gets less than its share of CPU time.
     #[arg(long, value_name = "T")]
     threads: Option<usize>,
     /// How the clients connect.
     #[arg(long, value_enum, default_value_t = Through::Quic)]
     through: Through,
-    /// Measure the end of a server instead: connect all clients to --server, wait until you stop it, and tell how
-    /// long they were without a server and where they went.
+    /// Measure failover: connect all clients to --server and wait for you to stop it. Reports how long they were
+    /// disconnected and which servers they moved to.
     #[arg(long)]
     storm: bool,
-    /// The same for people with many rooms: make each client a member of 10 rooms of 50 people, let it follow its
-    /// list of rooms and the people of each, and wait until you stop --server, which must run on this machine.
-    /// Tells how long after that each client had all of it again, from another server.
+    /// Measure failover with many rooms: each client joins 10 rooms of 50 members and subscribes to its room list
+    /// and their member lists. Waits for you to stop --server, which must run on this machine, and reports how long
+    /// each client took to reload everything from another server.
     #[arg(long, conflicts_with = "storm")]
     crowd: bool,
-    /// Measure memory instead: connect all clients to --server, have each open a room and follow its list of
-    /// rooms, and tell after --seconds how much memory each costs that server, which must run on this machine.
+    /// Measure memory: connect all clients to --server, which must run on this machine. Each opens a room and
+    /// subscribes to its room list. After --seconds, reports the server's memory per client.
     #[arg(long, conflicts_with_all = ["storm", "crowd"])]
     idle: bool,
     /// The process whose memory to measure [default: that of --server].
     #[arg(long, value_name = "PID", requires = "idle")]
     pid: Option<u32>,
-    /// Measure logins instead: register this many accounts, have each log in at --server, and wait until you stop
-    /// that, which must run on this machine. Tells how long after that each was in again with nothing but its
-    /// name and password.
+    /// Measure logins: register this many accounts, log each in at --server, which must run on this machine, and
+    /// wait for you to stop it. Reports how long each took to log in again with only its name and password.
     #[arg(long, value_name = "N", conflicts_with_all = ["storm", "crowd", "idle"])]
     logins: Option<usize>,
-    /// Measure guessing instead, or beside --logins: try this many passwords a second for an account made for
-    /// that, at --server on this machine. Tells how long its owner's messages and logins take, before and
-    /// meanwhile.
+    /// Measure password guessing, alone or with --logins: try this many passwords per second on a test account at
+    /// --server, which must run on this machine. Reports the account's message and login latency before and during
+    /// the guessing.
     #[arg(
         long, value_name = "R", conflicts_with_all = ["storm", "crowd", "idle"],
         value_parser = clap::value_parser!(u32).range(1..=1000)
     )]
     guesses: Option<u32>,
-    /// A file that keeps the accounts of --logins and --guesses for the next time: to register thousands takes
-    /// minutes.
+    /// A file that caches the accounts of --logins and --guesses, because registering thousands takes minutes.
     #[arg(long, value_name = "FILE")]
     prepare: Option<PathBuf>,
 }

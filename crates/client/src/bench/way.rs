@@ -17,9 +17,9 @@ const OTHER_FILES: u64 = 256;
 /// By which door of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Through {
-    /// Like programs, over QUIC.
+    /// Over QUIC, like native clients.
     Quic,
-    /// Like pages, over a WebSocket, and only to servers on this machine.
+    /// Over WebSocket, like the web app. Only for servers on this machine.
     Web,
 }
 

@@ -1,0 +1,80 @@
+//! The layout of `chatty --help`, which lists the commands in groups. Clap has no headings for subcommands.
+
+use clap::Subcommand as _;
+
+use super::Command;
+
+/// Each heading with its commands, in display order.
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Messages", &["send", "dm", "tail", "history", "pins"]),
+    ("Rooms", &["rooms", "join", "leave", "new", "group", "who", "topic"]),
+    ("Your account", &["nick", "register", "login", "password", "devices"]),
+    ("Invitations", &["invite", "invitations", "accept"]),
+    (
+        "Managing members (for moderators)",
+        &["add", "kick", "ban", "unban", "quiet", "unquiet", "op", "deop"],
+    ),
+    (
+        "Managing a room (for moderators)",
+        &["room", "rename", "pin", "unpin", "retention", "transfer", "delete"],
+    ),
+    (
+        "Managing the cluster (for its owner)",
+        &["own", "chat-name", "people", "appoint", "suspend", "reset-password", "free"],
+    ),
+    ("Servers", &["status", "verify", "bench"]),
+];
+
+fn commands() -> clap::Command {
+    Command::augment_subcommands(clap::Command::new("chatty"))
+}
+
+/// Clap's help template for the top-level command.
+pub fn template() -> String {
+    let commands = commands();
+    let styles = commands.get_styles();
+    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let width = commands.get_subcommands().map(|command| command.get_name().len()).max();
+    let width = width.unwrap_or_default();
+    let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
+    for (heading, names) in GROUPS {
+        text += &format!("\n{header}{heading}:{header:#}\n");
+        for command in names.iter().filter_map(|name| commands.find_subcommand(name)) {
+            let name = command.get_name();
+            let about = command.get_about().map(ToString::to_string).unwrap_or_default();
+            text += &format!("  {literal}{name:width$}{literal:#}  {about}\n");
+        }
+    }
+    text += &format!("\n{header}Options:{header:#}\n{{options}}\n\n");
+    text + "Run `chatty help COMMAND` for details on a command."
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::*;
+    use crate::args::Args;
+
+    #[test]
+    fn every_visible_command_is_in_exactly_one_group() {
+        let commands = commands();
+        let visible = commands.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut visible: Vec<_> = visible.map(clap::Command::get_name).collect();
+        let mut grouped: Vec<_> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
+        visible.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, visible);
+    }
+
+    #[test]
+    fn help_lists_commands_under_headings_and_then_the_options() {
+        let help = Args::command().render_help().to_string();
+        assert!(
+            help.contains("\nMessages:\n  send            Send a message to a room\n"),
+            "{help}"
+        );
+        let (_, options) = help.split_once("\nOptions:\n").unwrap();
+        assert!(options.contains("--cluster"), "{help}");
+    }
+}
