@@ -58,7 +58,7 @@ fn whoever_is_given_a_room_says_who_writes_there() {
     bob.ok(&["join", DEN]);
     assert_eq!(ann.ok(&["hand-over", DEN, "bob"])[0]["type"], "founder");
     let why = ann.refused(&["hand-over", DEN, "ann"]);
-    assert!(why.contains("only the founder of the-den may do that"), "{why}");
+    assert!(why.contains("only the founder of the-den can do that"), "{why}");
     bob.ok(&["deop", DEN, "ann"]);
     let hello = ["send", DEN, "hello"];
     bob.ok(&["quiet", DEN, "ann"]);
@@ -78,7 +78,7 @@ fn whoever_talks_line_by_line_looks_after_his_room_too() {
     let face = Terminal::run(&ann.command(&["--plain"]));
     face.says("/join the-den");
     face.shows("you are in the-den");
-    face.says("/room invited");
+    face.says("/room private");
     face.shows("so it is in the-den");
     face.says("/invite bob");
     face.shows("bob may join now");
@@ -143,6 +143,6 @@ chatty --nick ann who tea | cut -d ' ' -f 1",
     );
     let lines: Vec<&str> = told.lines().collect();
     let [why, registered, "ann", "bib", "cid"] = lines.as_slice() else { panic!("{told}") };
-    assert!(why.contains("somebody from your address was banned from tea"), "{why}");
+    assert!(why.contains("someone at your IP address was banned from tea"), "{why}");
     assert_eq!(registered, why, "a name and a password change nothing");
 }

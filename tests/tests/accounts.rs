@@ -32,7 +32,7 @@ fn a_person_comes_to_his_account_on_another_computer_while_a_server_is_dead() {
 
     cluster.ok(&["kill", "s1"]);
     let why = laptop.refused(&["login", "ann", "--password-file", &wrong]);
-    assert!(why.contains("there is nobody of that name with that password"), "{why}");
+    assert!(why.contains("wrong name or password"), "{why}");
     laptop.ok(&["login", "ann", "--password-file", &right]);
     laptop.say(ROOM, "from the laptop");
     ann.say(ROOM, "from the desk again");
@@ -74,7 +74,7 @@ fn a_new_password_ends_what_another_computer_has_of_the_account() {
     laptop.ok(&["rooms"]);
     assert_eq!(ann.ok(&["password", "--password-file", &both])[0]["type"], "password");
     let why = laptop.refused(&["rooms"]);
-    assert!(why.contains("the password of this account was changed"), "{why}");
+    assert!(why.contains("this account's password was changed"), "{why}");
     ann.ok(&["rooms"]);
 }
 
@@ -103,7 +103,7 @@ fn whoever_logged_in_by_the_url_of_a_cluster_needs_it_no_more() {
 
     let login = ["--cluster", url, "login", "ann", "--password-file", password.as_str()];
     let login = on_new_computer(&cluster, &login);
-    let told = "this cluster is remembered: from now on `chatty` finds it without --cluster\n";
+    let told = "saved as your default cluster: `chatty` no longer needs --cluster\n";
     assert_eq!(String::from_utf8_lossy(&login.stderr), told);
 
     let sent = on_new_computer(&cluster, &["--nick", "ann", "send", ROOM, "from the laptop"]);
@@ -197,7 +197,7 @@ fn a_terminal_offers_to_log_in_under_a_taken_name_and_a_script_gets_a_new_accoun
 fn a_terminal_offers_a_guest_a_password_after_their_first_message() {
     let cluster = TestCluster::up(1);
     let terminal = Terminal::start(&cluster.person("ann"));
-    terminal.shows("Say something in lobby");
+    terminal.shows("Message lobby");
     assert!(!terminal.screen().contains("/register"));
     terminal.says("Hello.");
     terminal.shows("/register ann");

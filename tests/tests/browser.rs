@@ -329,7 +329,7 @@ fn an_account_is_kept_with_a_password_and_a_lost_browser_is_out() {
     phone.clicks("ann profile and settings");
     phone.clicks("My account");
     phone.clicks("Log out");
-    lost.shows("this device was taken back; log in with the password");
+    lost.shows("this device was taken back (logged out); log in with the password");
 }
 
 #[test]

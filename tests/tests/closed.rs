@@ -33,7 +33,7 @@ const WAYS: [(&str, &[&str]); 17] = [
     ("whether it has another name", &["rename", DEN, "tea"]),
     ("whether it can be deleted", &["delete", DEN]),
     ("whether it has ops", &["appoint", DEN, "eve"]),
-    ("all rooms of the cluster", &["people", "--rooms"]),
+    ("All rooms in the cluster", &["people", "--rooms"]),
 ];
 
 /// What the programs answer to all of it, with more options.
@@ -115,9 +115,9 @@ fn a_mention_in_a_closed_room_calls_nobody_outside() {
         eve.ok(&["join", room]);
     }
     let face = Terminal::start(&eve);
-    face.shows("Say something in");
+    face.shows("▏Message ");
     face.press("M-1");
-    face.shows("Say something in lobby");
+    face.shows("Message lobby");
     ann.say(DEN, "eve, this is Secret");
     ann.say("work", "eve, are you there?");
     face.has_news("work", "@1");

@@ -104,7 +104,7 @@ fn a_full_disk_that_takes_no_results_is_told() {
     let full = std::fs::File::options().write(true).open("/dev/full").expect("Linux has it");
     let done = ann.command(&["history", "lobby"]).stdout(full).output().expect("chatty runs");
     assert_eq!(done.status.code(), Some(1));
-    assert!(errors(&done).contains("standard output cannot be written: No space left"), "{done:?}");
+    assert!(errors(&done).contains("can't write to standard output: No space left"), "{done:?}");
 }
 
 #[test]
@@ -123,9 +123,9 @@ fn what_cannot_be_sent_is_refused_with_the_reason() {
     let reason = ann.refused(&["dm", "nobody", "hello"]);
     assert!(reason.contains("nobody"), "by name: {reason}");
     let reason = ann.refused(&["send", "##lobby", "hello"]);
-    assert!(reason.contains("does not begin with '#'"), "{reason}");
+    assert!(reason.contains("can't start with '#'"), "{reason}");
     let reason = cluster.person("a b").refused(&["send", "lobby", "hello"]);
-    assert!(reason.contains("leave blanks"), "{reason}");
+    assert!(reason.contains("can't contain spaces"), "{reason}");
     let missing = cluster.person("ann").on("s9").refused(&["rooms"]);
     assert!(missing.contains("s9"), "{missing}");
 }

@@ -174,7 +174,7 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     // By somebody who is known there: a new account would be a write.
     let read = cluster.person("writer").on("s3").run(&["history", ROOM, "--last", "1000"]);
     assert!(read.status.success() && read.objects.len() >= 20, "what it has is read: {read:?}");
-    assert!(read.errors.contains("not complete"), "it says that it lacks something: {read:?}");
+    assert!(read.errors.contains("incomplete"), "it says that it lacks something: {read:?}");
 
     // A server that does not answer hides no difference between the others.
     cluster.signal("s2", Signal::SIGSTOP);
@@ -186,8 +186,8 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     let reason = agreement["reason"].as_str().unwrap_or_default();
     assert!(reason.starts_with("room lobby differs: s1 has "), "{reason}");
     assert!(reason.contains("s2 does not answer"), "{reason}");
-    assert!(verified.errors.contains("the servers do not show the same"), "{verified:?}");
-    assert!(verified.errors.contains("no answer of s2"), "{verified:?}");
+    assert!(verified.errors.contains("the servers' data differs"), "{verified:?}");
+    assert!(verified.errors.contains("no answer from s2"), "{verified:?}");
     assert_reads_alone(&cluster, "s3", ["s1", "s2"], 20);
 
     // There is room again, and nobody does anything.

@@ -74,7 +74,7 @@ fn opens<'a>(
     };
     let page = browser.open(friend.nick(), &links[1]);
     page.accepts_invitation(friend.nick());
-    page.shows("you are in");
+    page.shows("Invitation accepted");
     Some(page)
 }
 

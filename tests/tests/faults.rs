@@ -279,6 +279,9 @@ fn a_server_stopped_gracefully_sends_its_clients_elsewhere_and_ends_within_two_s
     assert!(flow.finish().success(), "{}", flow.said());
     assert_eq!(texts(&tail.sorted()), ["first", "second"]);
     for said in [tail.said(), flow.said()] {
-        assert!(said.lines().all(|line| line.starts_with("going on at s")), "nothing else: {said}");
+        assert!(
+            said.lines().all(|line| line.starts_with("connected to s")),
+            "nothing else: {said}"
+        );
     }
 }

@@ -89,7 +89,7 @@ fn a_client_that_takes_nothing_is_left_behind_and_shows_all_of_it_once_when_it_g
         ann.line(&long("ann", nth));
     }
     cluster.logs("s1", "that a client is left behind", |line| {
-        line.contains("a client takes less than there is to show")
+        line.contains("slow client: send queue full")
     });
     assert!(ann.finish().success(), "{}", ann.said());
     quick.shows_at_least(400);
@@ -121,7 +121,7 @@ fn a_server_that_takes_nothing_loses_what_waits_for_it_and_asks_for_all_of_it_wh
         }
     }
     cluster.logs("s1", "that s3 is left behind", |line| {
-        line.contains("s3 takes less than is pushed to it")
+        line.contains("slow peer s3: send queue dropped")
     });
     for flow in &mut flows {
         assert!(flow.finish().success(), "two of three go on: {}", flow.said());

@@ -24,7 +24,7 @@ fn what_a_script_was_shown_waits_for_the_person_and_then_for_nobody() {
     let session = Terminal::start(&bob.on("s3"));
     session.shows("call me");
     session.press("M-1");
-    session.shows("Say something in lobby");
+    session.shows("Message lobby");
     session.has_news("ann", "");
     session.says("/quit");
     session.ends_cleanly();

@@ -27,7 +27,7 @@ fn send_until_over(person: &Person, over: &AtomicBool) -> (usize, String) {
 /// The only words are which server it goes on at.
 #[track_caller]
 fn assert_quiet(said: &str) {
-    let loud: Vec<_> = said.lines().filter(|line| !line.starts_with("going on at s")).collect();
+    let loud: Vec<_> = said.lines().filter(|line| !line.starts_with("connected to s")).collect();
     assert!(loud.is_empty(), "{loud:?}");
 }
 
@@ -136,13 +136,14 @@ mod long {
         let logs: String = cluster.names().iter().map(|server| cluster.log_of(server)).collect();
         assert!(!logs.contains("ERROR"), "{logs}");
         // Each count goes to a third, so as many are asked as were above it, and nobody twice.
-        let asked =
-            logs.lines().filter_map(|line| line.split_once("are even again: ")).map(|(_, rest)| {
+        let asked = logs.lines().filter_map(|line| line.split_once("is balanced again: ")).map(
+            |(_, rest)| {
                 rest.split(' ')
                     .next()
                     .and_then(|count| count.parse::<u64>().ok())
                     .expect("a number")
-            });
+            },
+        );
         let above: u64 = left.iter().map(|count| count.saturating_sub(CLIENTS / 3)).sum();
         assert!(asked.sum::<u64>() <= above + 4, "{left:?}: {logs}");
     }

@@ -59,7 +59,7 @@ fn a_deleted_room_is_gone_from_every_server_and_its_name_makes_a_new_one() {
     cluster.wait_converged();
     let tail = bob.tail("tea");
     let why = bob.refused(&["delete", "tea"]);
-    assert!(why.contains("only the founder of tea may do that"), "{why}");
+    assert!(why.contains("only the founder of tea can do that"), "{why}");
     cluster.ok(&["stop", "s3"]);
     eventually("s1 knows that s3 is away", LONG, || {
         let status = cluster.status_of("s1");
@@ -76,7 +76,7 @@ fn a_deleted_room_is_gone_from_every_server_and_its_name_makes_a_new_one() {
     assert_eq!((&closed["by"], &closed["reason"]), (&"ann".into(), &"the room was deleted".into()));
 
     let why = bob.refused(&["join", "tea"]);
-    assert!(why.contains("tea was deleted just now"), "{why}");
+    assert!(why.contains("tea was just deleted"), "{why}");
     joins(&bob, "tea");
     bob.say("tea", "new");
     cluster.wait_converged();
@@ -144,7 +144,7 @@ fn whoever_mistypes_a_room_at_a_terminal_is_told_how_to_take_it_back() {
     assert!(ran.status.success() && ran.errors.is_empty(), "scripts go on as they did: {ran:?}");
 
     let typed = Terminal::run(&ann.command(&["send", "lobyb", "hello"]));
-    typed.shows("lobyb is a new room. Did you mean lobby? `chatty delete lobyb` takes it back.");
+    typed.shows("lobyb is a new room. Did you mean lobby? To undo: `chatty delete lobyb`");
     ann.ok(&["delete", "lobyb"]);
     let rooms = ann.ok(&["rooms"]);
     let names: Vec<_> = rooms.iter().filter_map(|room| room["room"].as_str()).collect();
@@ -153,7 +153,7 @@ fn whoever_mistypes_a_room_at_a_terminal_is_told_how_to_take_it_back() {
     let session = Terminal::start(&ann);
     session.shows("lobby");
     session.says("/join lobbby");
-    session.shows("there was no room lobbby: you made it. /delete lobbby");
+    session.shows("Created the room lobbby. Use /delete lobbby");
     session.says("/delete lobbby");
     session.hides("lobbby");
 }

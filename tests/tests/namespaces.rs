@@ -360,7 +360,10 @@ target/release/chatty --cluster cluster history lobby --last 2
         let out = machines.run();
         let again = under(&out, "UDP again");
         assert!(again.contains("connections over TCP: 0\n"), "{out}");
-        assert!(!again.contains("going on"), "nobody needs to know: {again}");
+        assert!(
+            !again.contains("switching servers") && !again.contains("connected to"),
+            "nobody needs to know: {again}"
+        );
         for text in ["ann: from the campus", "ann: from home"] {
             assert_eq!(again.matches(text).count(), 1, "{again}");
         }

@@ -75,7 +75,7 @@ fn where_an_account_cannot_be_kept_none_is_made_and_its_name_stays_free() {
     full.args(["-c", "trap '' XFSZ; ulimit -f 0; exec \"$@\"", "full"]);
     let refused = inside(full, &join).stdin(Stdio::null()).output().expect("bash runs");
     assert_eq!(refused.status.code(), Some(1));
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("the account's file"), "{refused:?}");
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("account file"), "{refused:?}");
     ann.ok(&["join", "lobby"]);
     let who = ann.ok(&["who", "lobby"]);
     assert!(who.iter().any(|person| person["nick"] == "ann"), "the name was lost: {who:?}");

@@ -125,7 +125,7 @@ fn a_file_in_use_or_of_something_else_is_refused_in_one_line() {
 
     std::fs::write(&file, "dear diary").expect("a file");
     let why = ann.refused(&[&["send", ROOM, "second"][..], &state].concat());
-    assert!(why.contains("is not an outbox of chatty") && why.lines().count() == 1, "{why}");
+    assert!(why.contains("is not a chatty outbox") && why.lines().count() == 1, "{why}");
     assert_eq!(std::fs::read_to_string(&file).expect("a file"), "dear diary");
 
     let why = ann.run(&[&["rooms"][..], &state].concat());

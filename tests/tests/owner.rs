@@ -41,9 +41,9 @@ fn the_first_who_opens_the_link_owns_the_cluster_and_the_second_is_told_who_does
     assert!(done.status.success(), "{done:?}");
 
     let why = bob.on("s2").refused(&["own", &link]);
-    assert!(why.contains("ann opened a link before you, and owns this cluster"), "{why}");
+    assert!(why.contains("ann opened a link first and owns this cluster"), "{why}");
     let why = bob.refused(&["people"]);
-    assert!(why.contains("only the owner of this cluster may do that"), "{why}");
+    assert!(why.contains("only the owner of this cluster can do that"), "{why}");
     let people = ann.ok(&["people"]);
     let owners: Vec<&Value> = people.iter().filter(|one| one["office"] == "owner").collect();
     assert!(matches!(owners[..], [owner] if owner["nick"] == "ann"), "{people:?}");
@@ -79,7 +79,7 @@ fn an_invitation_lets_as_many_into_its_room_as_it_is_for() {
         assert_eq!((&accepted["type"], &accepted["room"]), (&"accepted".into(), &ROOM.into()));
     }
     let why = on_s1("dan").refused(&["accept", &link]);
-    assert!(why.contains("as many people as this invitation was for have used it"), "{why}");
+    assert!(why.contains("this invitation has been used up"), "{why}");
     let members = ann.ok(&["who", ROOM]);
     assert_eq!(members.iter().filter(|one| one["member"] == true).count(), 3, "{members:?}");
 }
@@ -148,7 +148,7 @@ fn the_owner_gives_a_room_without_ops_a_new_one_and_frees_the_name_of_who_is_gon
         person.ok(&["join", ROOM]);
     }
     let why = ann.refused(&["appoint", ROOM, "cid"]);
-    assert!(why.contains("lobby has its founder or an op in it"), "{why}");
+    assert!(why.contains("lobby still has a moderator"), "{why}");
     bob.ok(&["leave", ROOM]);
     let rooms = ann.ok(&["people", "--rooms"]);
     assert_eq!(rooms, [json!({"room": ROOM, "members": 1, "ops": 0})]);
@@ -184,13 +184,13 @@ fn the_owner_looks_after_the_cluster_on_the_full_screen() {
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
     let face = Terminal::start(&ann);
-    face.shows("Say something in lobby");
+    face.shows("Message lobby");
     for (typed, told) in [
         ("/people rooms", "den, 2 members"),
-        ("/appoint bob as inviter", "bob may invite people now"),
-        ("/link cluster 2", "whoever opens one of these within a week comes in"),
+        ("/appoint bob as inviter", "bob can now invite people"),
+        ("/link cluster 2", "Share one of these invitation links"),
         ("/appoint bob as owner", "This transfers ownership of the cluster to bob"),
-        ("", "the cluster belongs to bob now"),
+        ("", "bob now owns the cluster."),
     ] {
         face.says(typed);
         face.shows(told);
@@ -221,13 +221,13 @@ fn where_no_guests_come_in_the_owner_does_by_his_link_and_others_by_his() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let why = bob.refused(&["join", ROOM]);
-    assert!(why.contains("no guests come in here"), "{why}");
+    assert!(why.contains("guests are not allowed here"), "{why}");
     ann.ok(&["own", &owner_link(&cluster)]);
     let link = invitation(&ann, &[]);
     assert!(paste(&bob, "accept", &link).status.success());
     bob.say(ROOM, "thank you");
     let why = cluster.person("cid").refused(&["accept", &link]);
-    assert!(why.contains("as many people as this invitation was for have used it"), "{why}");
+    assert!(why.contains("this invitation has been used up"), "{why}");
 }
 
 #[test]
@@ -236,7 +236,7 @@ fn whoever_is_not_let_in_yet_is_told_that_his_outbox_says_it_later() {
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let file = cluster.folder().join("bob.outbox").display().to_string();
     let why = bob.refused(&["send", ROOM, "hello", "--state", &file]);
-    assert!(why.contains("no guests come in here") && why.contains("do not repeat"), "{why}");
+    assert!(why.contains("guests are not allowed here") && why.contains("do not repeat"), "{why}");
 
     ann.ok(&["own", &owner_link(&cluster)]);
     assert!(paste(&bob, "accept", &invitation(&ann, &[])).status.success());

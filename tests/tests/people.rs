@@ -40,7 +40,7 @@ fn a_room_goes_by_the_name_its_founder_wrote() {
     }
     for arguments in [["who", "@bob"], ["tail", "@bob"], ["join", "@bob"], ["topic", "@bob"]] {
         let why = ann.refused(&arguments);
-        assert!(why.contains("is a person and no room"), "{why}");
+        assert!(why.contains("is a user, not a room"), "{why}");
     }
 }
 

@@ -21,7 +21,7 @@ fn what_ops_pin_is_shown_to_whoever_joins_on_every_server() {
         assert_eq!(ann.ok(&["pin", ROOM, mid(line)])[0]["type"], "pinned");
     }
     let why = bob.refused(&["pin", ROOM, mid(1)]);
-    assert!(why.contains("only the founder and ops of lobby may do that"), "{why}");
+    assert!(why.contains("only moderators of lobby can do that"), "{why}");
 
     cluster.wait_converged();
     cluster.ok(&["kill", "s1"]);
@@ -37,7 +37,7 @@ fn what_ops_pin_is_shown_to_whoever_joins_on_every_server() {
         assert_eq!(pins.iter().map(text).collect::<Vec<_>>(), ["bring cups"], "{server}");
     }
     let why = ann.refused(&["pin", ROOM, "00000000-0000-7000-8000-000000000000"]);
-    assert!(why.contains("lobby has no line"), "{why}");
+    assert!(why.contains("lobby has no message"), "{why}");
 }
 
 /// The released program runs on an empty disk of `s3`, which is stopped, and no other server lets it in.
@@ -69,7 +69,7 @@ fn nothing_is_pinned_before_every_server_knows_pins_and_no_older_one_comes_back_
 
     let why = ann.clone().on("s1").refused(&["pin", ROOM, mid]);
     assert!(
-        why.contains("s1 does not know that yet: it runs an older version; upgrade it"),
+        why.contains("s1 does not support that: it runs an older version; upgrade it"),
         "{why}"
     );
     replace("s1");

@@ -51,7 +51,7 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
 
     // Only ops decide.
     let refused = cluster.person("bob").on("s2").refused(&["keep", ROOM, "--messages", "1"]);
-    assert!(refused.contains("only the founder and ops"), "{refused}");
+    assert!(refused.contains("only moderators"), "{refused}");
     let refused = ann.refused(&["keep", ROOM, "--messages", "18446744073709551615"]);
     assert!(refused.contains("a room keeps at most"), "{refused}");
     ann.ok(&["keep", ROOM, "--messages", "20"]);
@@ -86,7 +86,7 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
         assert_eq!(told.len(), 1, "{ran:?}");
         assert_eq!(text(told[0]), REPEATED);
         assert!(
-            told[0]["reason"].to_string().contains("older than what this room keeps"),
+            told[0]["reason"].to_string().contains("older than this room's retention limit"),
             "{ran:?}"
         );
     }

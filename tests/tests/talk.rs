@@ -286,7 +286,7 @@ fn the_founder_kicks_with_a_reason_that_all_see_and_the_kicked_stay_out_until_th
     }
 
     let refused = bob.refused(&["kick", "lobby", "ann", "mine"]);
-    assert!(refused.contains("only the founder and ops of lobby may do that"), "{refused}");
+    assert!(refused.contains("only moderators of lobby can do that"), "{refused}");
     ann.ok(&["kick", "lobby", "bob", "too loud"]);
 
     for tail in [&watcher, &kicked] {

@@ -13,7 +13,7 @@ mod news;
 mod window;
 
 /// The box of the room in which everybody begins, while it is empty.
-const LOBBY: &str = "Say something in lobby";
+const LOBBY: &str = "Message lobby";
 
 /// Opens a session, and waits until one can talk.
 #[track_caller]
@@ -149,7 +149,7 @@ fn a_person_is_told_why_no_server_answers() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let ann = Terminal::start(&cluster.person("ann"));
-    ann.shows("What you say waits.");
+    ann.shows("Messages are queued.");
     ann.shows("nobody listens on 127.0.0.1");
     ann.press("C-d");
     ann.ends_cleanly();
@@ -163,7 +163,7 @@ fn a_line_reaches_its_person_when_somebody_else_takes_the_name_meanwhile() {
     cyn.ok(&["join", "lobby"]);
     let ann = opened(&cluster.person("ann"));
     ann.says("/msg bob");
-    ann.shows("Say something in bob");
+    ann.shows("Message bob");
     ann.types("For you ");
     bob.ok(&["nick", "rob"]);
     cyn.ok(&["nick", "bob"]);
@@ -183,9 +183,9 @@ fn half_a_sentence_stays_in_its_room_while_its_writer_is_put_out() {
     ann.wait_sees("bob", "work");
     bob.types("Half a sentence");
     ann.ok(&["kick", "work", "bob"]);
-    bob.shows("ann put you out. /join work brings you back.");
+    bob.shows("ann removed you from work. Use /join work to rejoin.");
     bob.press("Enter");
-    bob.shows("What you wrote is kept here");
+    bob.shows("is saved as a draft");
     bob.press("M-1");
     bob.shows(LOBBY);
 
@@ -204,7 +204,7 @@ fn a_second_session_says_that_it_keeps_nothing_for_the_next_start() {
     let ann = cluster.person("ann");
     let _first = opened(&ann);
     let second = opened(&ann);
-    second.shows("another chatty of yours is open");
+    second.shows("another chatty of yours is running");
     cluster.ok(&["down"]);
     second.says("Is anybody here?");
     second.press("C-d");

@@ -38,8 +38,8 @@ fn servers_that_do_not_answer_are_not_said_to_differ() {
 
     let ran = ann.run(&["verify"]);
     assert!(!ran.status.success(), "{ran:?}");
-    assert!(ran.errors.contains("not verified: no answer of s3"), "{ran:?}");
-    assert!(!ran.errors.contains("do not show the same"), "{ran:?}");
+    assert!(ran.errors.contains("not verified: no answer from s3"), "{ran:?}");
+    assert!(!ran.errors.contains("data differs"), "{ran:?}");
     let agreement = &ran.objects[0];
     assert_eq!((&agreement["equal"], &agreement["servers"]), (&false.into(), &2.into()));
     let reason = agreement["reason"].as_str().unwrap_or_default();
@@ -53,5 +53,5 @@ fn servers_that_do_not_answer_are_not_said_to_differ() {
     cluster.ok(&["kill", "s1", "s2"]);
     let refused = ann.refused(&["verify"]);
     assert!(refused.contains("no server of the cluster answers"), "{refused}");
-    assert!(!refused.contains("do not show the same"), "{refused}");
+    assert!(!refused.contains("data differs"), "{refused}");
 }

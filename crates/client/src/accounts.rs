@@ -45,7 +45,7 @@ pub async fn register(run: &Run, name: Option<&str>, file: Option<&Path>) -> Res
     let object = DoneObject { kind: "registered", nick: Some(name), ..Default::default() };
     run.out.put(&object, |_| {
         let name = safe::one_line(name);
-        format!("{name} is yours; on another computer: chatty login {name}")
+        format!("registered {name}; to log in on another computer: chatty login {name}")
     })
 }
 
@@ -56,7 +56,7 @@ pub async fn login(run: &Run, name: &str, file: Option<&Path>) -> Result<(), Tro
     let object = DoneObject { kind: "login", nick: Some(&called), ..Default::default() };
     run.out.put(&object, |_| {
         let called = safe::one_line(&called);
-        format!("you are {called} here: chatty --nick {}", safe::one_line(nick))
+        format!("logged in as {called}; to chat: chatty --nick {}", safe::one_line(nick))
     })?;
     remember(&run.cluster);
     Ok(())
@@ -84,7 +84,10 @@ pub async fn sign_in<'a>(
         && Some(before) != state.account
     {
         let file = file.before_for(before);
-        out::note(&format!("the account that was kept here is in {} now", file.path().display()));
+        out::note(&format!(
+            "the account previously stored here was moved to {}",
+            file.path().display()
+        ));
     }
     Ok((state.nick, nick))
 }
@@ -102,13 +105,13 @@ fn kept(cluster: &Cluster, options: &Options, nick: &str) -> Option<(IdentityFil
 
 pub async fn password(run: &Run, file: Option<&Path>) -> Result<(), Trouble> {
     let mut passwords = Passwords::new(file)?;
-    let old = passwords.next("present password")?;
+    let old = passwords.next("current password")?;
     let new = passwords.next_new("new password")?;
     let chat = run.connect(Answers::Anywhere).await?;
     chat.change_password(old, new).await?;
     let nick = chat.state().nick;
     let object = DoneObject { kind: "password", nick: Some(&nick), ..Default::default() };
-    run.out.put(&object, |_| "you have another password; all other devices need it now".to_owned())
+    run.out.put(&object, |_| "password changed; your other devices must log in again".to_owned())
 }
 
 pub async fn devices(run: &Run, take_back: Option<DeviceId>) -> Result<(), Trouble> {
@@ -118,7 +121,7 @@ pub async fn devices(run: &Run, take_back: Option<DeviceId>) -> Result<(), Troub
     }
     let devices = chat.devices().await?;
     if devices.is_empty() {
-        out::note("your account has no password yet; `chatty register` gives it one");
+        out::note("your account has no password yet; set one with `chatty register`");
     }
     let resets = chat.password_resets().await?;
     let notice = |reset: &PasswordReset| {
@@ -130,7 +133,7 @@ pub async fn devices(run: &Run, take_back: Option<DeviceId>) -> Result<(), Troub
         let below = if nth + 1 == devices.len() { notices.as_str() } else { "" };
         run.out.put(&object_of(device, &resets), |paint| {
             let name = safe::one_line(&device.name);
-            let this = if device.whose == Whose::This { " (this one)" } else { "" };
+            let this = if device.whose == Whose::This { " (this device)" } else { "" };
             let since = paint.quiet(&format!("since {}", moment(device.since_ms)));
             format!("{} {name}{this} {since}{below}", device.id)
         })?;

@@ -135,7 +135,8 @@ async fn ask_at<T>(
     let (_connection, mut writer, mut reader) = greeted?;
     loop {
         let frame = tokio::time::timeout(limit, reader.next()).await.map_err(late)?;
-        let frame = frame.map_err(|error| error.to_string())?.ok_or("it ended the session")?;
+        let frame =
+            frame.map_err(|error| error.to_string())?.ok_or("the server ended the session")?;
         match Item::decode(frame.kind, &frame.body) {
             Ok(Item::Refused(refused)) => {
                 let wait = wait_of(&refused).filter(|wait| began.elapsed() + *wait < limit);

@@ -367,7 +367,7 @@ fn invalid(reason: String) -> Failure {
 
 /// A server gave the answer to another question.
 fn confused() -> Failure {
-    Failure::Refused(Code::Protocol, "the server answered something else".into())
+    Failure::Refused(Code::Protocol, "unexpected response from the server".into())
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ pub struct Cluster {
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
     /// The folder has no cluster in it.
-    #[error("{} is no cluster's folder: {source}; {}", file.display(), advice(.file))]
+    #[error("{} is not a cluster folder: {source}; {}", file.display(), advice(.file))]
     NoFolder {
         /// The file looked for.
         file: PathBuf,
@@ -47,7 +47,7 @@ pub enum ClusterError {
         what: String,
     },
     /// The URL is not as it should be.
-    #[error("{url:?} is no cluster's URL: {what}")]
+    #[error("{url:?} is not a cluster URL: {what}")]
     BadUrl {
         /// As it was given.
         url: String,
@@ -55,7 +55,7 @@ pub enum ClusterError {
         what: &'static str,
     },
     /// There is no server of that name.
-    #[error("no server is called {name:?}; {known}")]
+    #[error("no server is named {name:?}; {known}")]
     NoServer {
         /// As it was given.
         name: String,
@@ -195,7 +195,8 @@ impl Cluster {
         let authority = raw.authority.parse().map_err(|e| bad(format!("authority: {e}")))?;
         let mut servers = Vec::new();
         for RawServer { name, addr } in raw.servers {
-            let name = Slot::new(name).map_err(|n| bad(format!("{n:?} is no server's name")))?;
+            let name =
+                Slot::new(name).map_err(|n| bad(format!("{n:?} is not a valid server name")))?;
             if !is_address(&addr) {
                 return Err(bad(format!("the addr {addr:?} of {name} is not host:port")));
             }
@@ -218,17 +219,19 @@ impl Cluster {
         let link = url.find('#').and_then(|hash| Some(hash + url.get(hash..)?.find('/')?));
         let url = link.and_then(|end| url.get(..end)).unwrap_or(url);
         let bad = |what| ClusterError::BadUrl { url: url.to_owned(), what };
-        let rest = url.strip_prefix(SCHEME).ok_or(bad("it does not begin with chatty://"))?;
+        let rest = url.strip_prefix(SCHEME).ok_or(bad("it does not start with chatty://"))?;
         let Some((hosts, hash)) = rest.split_once('#') else {
-            return Err(bad("the authority's hash is missing at its end (/#…), and without it \
-                 anybody could pass for the cluster; copy the whole URL, in quotes"));
+            return Err(bad(
+                "the CA fingerprint at its end (/#…) is missing, so the cluster can't \
+                            be authenticated; copy the whole URL, in quotes",
+            ));
         };
         let authority =
-            hash.parse().map_err(|_| bad("what stands after # is not 64 hexadecimal digits"))?;
+            hash.parse().map_err(|_| bad("the part after # is not 64 hexadecimal digits"))?;
         let hosts = hosts.strip_suffix('/').unwrap_or(hosts);
         let seeds: Vec<String> = hosts.split(',').map(str::to_owned).collect();
         if !seeds.iter().all(|seed| is_address(seed)) {
-            return Err(bad("between chatty:// and /# goes host:port,host:port"));
+            return Err(bad("expected host:port,host:port between chatty:// and /#"));
         }
         Ok(Self { id: None, authority, servers: Vec::new(), seeds, folder: None })
     }
@@ -247,9 +250,9 @@ impl Cluster {
         }
         let names: Vec<_> = self.servers.iter().map(|server| server.name.as_str()).collect();
         let known = if names.is_empty() {
-            "a URL names no servers: give host:port".to_owned()
+            "a URL has no server names: use host:port".to_owned()
         } else {
-            format!("there are {}, or give host:port", names.join(", "))
+            format!("choose from {}, or use host:port", names.join(", "))
         };
         Err(ClusterError::NoServer { name: name_or_addr.to_owned(), known })
     }
@@ -296,7 +299,7 @@ mod tests {
     #[test]
     fn a_url_without_the_hash_is_refused_with_the_reason() {
         let error = Cluster::parse_url("chatty://127.0.0.1:7001/").unwrap_err().to_string();
-        assert!(error.contains("hash is missing"), "{error}");
+        assert!(error.contains("CA fingerprint at its end (/#…) is missing"), "{error}");
         for bad in ["chatty://127.0.0.1:7001/#12", "chatty:///#", "http://x:1/#"] {
             assert!(Cluster::parse_url(bad).is_err(), "{bad}");
         }
@@ -329,7 +332,7 @@ mod tests {
         assert_eq!(cluster.address_of("s1").unwrap(), "127.0.0.1:7001");
         assert_eq!(cluster.address_of("10.0.0.1:9").unwrap(), "10.0.0.1:9");
         let error = cluster.address_of("s9").unwrap_err().to_string();
-        assert!(error.contains("there are s1"), "{error}");
+        assert!(error.contains("choose from s1"), "{error}");
     }
 
     #[test]

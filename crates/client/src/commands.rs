@@ -136,7 +136,7 @@ pub async fn nick(run: &Run, nick: &str) -> Result<(), Trouble> {
     run.out.put(&object, |_| match taken {
         None => format!("you are {name}"),
         Some(taken) => {
-            format!("somebody else is called {}: you are {name}", safe::one_line(taken))
+            format!("the name {} is taken: you are {name}", safe::one_line(taken))
         }
     })
 }
@@ -145,7 +145,7 @@ pub async fn nick(run: &Run, nick: &str) -> Result<(), Trouble> {
 pub async fn no_room(chat: &Chat, room: &str) -> String {
     misspelt(chat, room)
         .await
-        .unwrap_or_else(|| format!("there is no room {room}; `chatty rooms` lists those there are"))
+        .unwrap_or_else(|| format!("there is no room {room}; `chatty rooms` lists the rooms"))
 }
 
 /// The same, if there is a room with nearly that name.

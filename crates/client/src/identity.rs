@@ -62,7 +62,7 @@ impl Kept {
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// The file cannot be used.
-    #[error("the account's file {}: {source}", file.display())]
+    #[error("account file {}: {source}", file.display())]
     File {
         /// Which.
         file: PathBuf,
@@ -70,14 +70,14 @@ pub enum IdentityError {
         source: io::Error,
     },
     /// The file says something else.
-    #[error("{} does not hold an account; delete it to begin with a new one", file.display())]
+    #[error("{} is not an account file; delete it to start with a new account", file.display())]
     Broken {
         /// Which.
         file: PathBuf,
     },
     /// Another process holds the lock.
     #[error(
-        "another chatty is making the account {} and has reached no server yet; try again once it has",
+        "another chatty is creating the account {} and has not reached a server yet; try again once it has",
         file.display()
     )]
     Busy {
@@ -86,7 +86,7 @@ pub enum IdentityError {
     },
     /// There is no place for it.
     #[error(
-        "there is no folder to keep the account in: set HOME or XDG_STATE_HOME, or give --identity FILE"
+        "there is no folder to store the account in: set HOME or XDG_STATE_HOME, or pass --identity FILE"
     )]
     NoHome,
 }

@@ -46,7 +46,7 @@ pub async fn invite(run: &Run, room: Option<&str>, days: u32, people: u32) -> Re
     let object = CreatedObject { room, people, days, links, id, admits_newcomers };
     run.out.put(&object, |_| object.links.join("\n"))?;
     out::note(&format!(
-        "good for {} and {}: for the program, `chatty accept` and paste it",
+        "valid for {} and {}; in a terminal, run `chatty accept` and paste it",
         out::count(people.into(), "person", "people"),
         out::count(days.into(), "day", "days")
     ));

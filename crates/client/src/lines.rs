@@ -13,8 +13,7 @@ use decode::Decoder;
 const CHUNK_BYTES: usize = 64 * 1024;
 
 /// What is said of a line in another encoding.
-pub const NOT_UTF8: &str =
-    "the text is not UTF-8, which is needed: convert it first, say with iconv";
+pub const NOT_UTF8: &str = "the text is not UTF-8: convert it first, for example with iconv";
 
 /// A line without its end (a line feed, and a carriage return before it), or what is wrong with it.
 pub type Line = Result<String, String>;
@@ -57,8 +56,8 @@ pub async fn whole(max: usize) -> Result<String, Trouble> {
 async fn whole_of<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<String, Trouble> {
     let too_long = || {
         Trouble::Say(format!(
-            "standard input has more than the {max} bytes that fit one message; nothing was said. \
-             --stdin says each line by itself"
+            "standard input exceeds the message limit of {max} bytes; nothing was sent. --stdin \
+             sends each line as its own message"
         ))
     };
     let (mut decoder, mut text) = (Decoder::default(), Vec::new());
@@ -84,7 +83,7 @@ async fn whole_of<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<Strin
     String::from_utf8(text).map_err(|error| {
         let good = error.as_bytes().iter().take(error.utf8_error().valid_up_to());
         let line = good.filter(|byte| **byte == b'\n').count() + 1;
-        Trouble::Say(format!("line {line} of standard input: {NOT_UTF8}. Nothing was said"))
+        Trouble::Say(format!("line {line} of standard input: {NOT_UTF8}. Nothing was sent"))
     })
 }
 
@@ -159,7 +158,7 @@ impl Lines {
     fn take(&mut self) -> Line {
         let (mut line, length) = (std::mem::take(&mut self.line), std::mem::take(&mut self.length));
         if length > self.max + 1 {
-            return Err(format!("the text has {length} bytes; at most {} fit", self.max));
+            return Err(format!("the text is {length} bytes long; the limit is {}", self.max));
         }
         line.pop_if(|last| *last == b'\r');
         String::from_utf8(line).map_err(|_| NOT_UTF8.into())

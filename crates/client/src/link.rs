@@ -41,15 +41,14 @@ pub fn given(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     let (place, secret) = match reset.or_else(|| parts(&link)) {
         Some((place, purpose, secret)) if purpose == wanted => (place, secret),
         Some((_, Purpose::Own, _)) => {
-            let why = "this link makes an owner of the cluster; open it with `chatty own`";
+            let why = "this is an owner's link; open it with `chatty own`";
             return Err(Trouble::Say(why.into()));
         }
         Some(_) => {
             return Err(Trouble::Say("this is an invitation; use it with `chatty accept`".into()));
         }
         None => {
-            let why = "that is no link to come in by: it has `join/` or `own/` near its end, and letters behind \
-                       that; copy all of it";
+            let why = "that is not a valid link: it should end with `join/` or `own/` and a code; copy all of it";
             return Err(Trouble::Say(why.into()));
         }
     };
@@ -75,7 +74,7 @@ pub fn pasted() -> Result<String, Trouble> {
     };
     ask("paste the link, and press Enter");
     let input = input.lock().take(PASTED_BYTES_MAX);
-    Ok(read(input, || ask("that is not all of it: paste the rest, and press Enter"))?)
+    Ok(read(input, || ask("the link is incomplete: paste the rest, and press Enter"))?)
 }
 
 /// Reads a link to its end, also one that a mail broke into lines: the shell would take the rest for a command,
@@ -117,9 +116,9 @@ pub fn remember(cluster: &Cluster) {
     let was_usual = is_usual();
     cluster.remember();
     if !is_usual() {
-        out::note(&format!("to talk there: chatty --cluster '{}'", cluster.url()));
+        out::note(&format!("to start chatting: chatty --cluster '{}'", cluster.url()));
     } else if !was_usual {
-        out::note("this cluster is remembered: from now on `chatty` finds it without --cluster");
+        out::note("saved as your default cluster: `chatty` no longer needs --cluster");
     }
 }
 
@@ -130,7 +129,7 @@ pub async fn own(run: &Run, secret: Secret) -> Result<(), Trouble> {
     let object = DoneObject { kind: "owner", nick: Some(&nick), ..Default::default() };
     run.out.put(&object, |_| {
         let nick = safe::one_line(&nick);
-        format!("{nick} owns this cluster; `chatty invite` makes links for others")
+        format!("{nick} owns this cluster; `chatty invite` creates invitation links")
     })?;
     if chat.devices().await.is_ok_and(|devices| devices.is_empty()) {
         out::note("Your account exists only on this computer. Set a password: chatty register");
@@ -150,13 +149,9 @@ pub async fn accept(run: &Run, secret: Secret) -> Result<(), Trouble> {
     }
     run.out.put(&object, |_| match &opened {
         Some(opened) => {
-            format!(
-                "you are in {}, as {}",
-                safe::one_line(&opened.room.name),
-                safe::one_line(&nick)
-            )
+            format!("you joined {} as {}", safe::one_line(&opened.room.name), safe::one_line(&nick))
         }
-        None => format!("you are in, as {}", safe::one_line(&nick)),
+        None => format!("you joined as {}", safe::one_line(&nick)),
     })?;
     remember(&run.cluster);
     Ok(())

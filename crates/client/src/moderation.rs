@@ -99,7 +99,7 @@ impl Who {
 
 fn lasts(text: &str) -> Result<Duration, &'static str> {
     let ms = chatty_view::orders::lasts_ms(text);
-    ms.map(Duration::from_millis).ok_or("no time; say it as 30m, 2h, 7d or 2w")
+    ms.map(Duration::from_millis).ok_or("not a duration; use for example 30m, 2h, 7d or 2w")
 }
 
 pub async fn run(run: &Run, order: &Order) -> Result<(), Trouble> {
@@ -115,22 +115,24 @@ pub async fn run(run: &Run, order: &Order) -> Result<(), Trouble> {
         Order::Unban(InRoom { room, whom }) => {
             let room = &room_there(chat, room).await?;
             chat.unban(room, whom).await?;
-            out.put(&done("unbanned", room, whom), |_| line("", whom, "may come again to", room))?;
+            out.put(&done("unbanned", room, whom), |_| {
+                line("", whom, "is no longer banned from", room)
+            })?;
         }
         Order::Quiet(InRoom { room, whom }) => {
             let room = &room_there(chat, room).await?;
             chat.quiet(room, whom, Switch::On).await?;
-            out.put(&done("quiet", room, whom), |_| line("", whom, "reads only in", room))?;
+            out.put(&done("quiet", room, whom), |_| line("", whom, "is now read-only in", room))?;
         }
         Order::Unquiet(InRoom { room, whom }) => {
             let room = &room_there(chat, room).await?;
             chat.quiet(room, whom, Switch::Off).await?;
-            out.put(&done("unquiet", room, whom), |_| line("", whom, "may write again in", room))?;
+            out.put(&done("unquiet", room, whom), |_| line("", whom, "can post again in", room))?;
         }
         Order::LetIn(InRoom { room, whom }) => {
             let room = &room_there(chat, room).await?;
             chat.let_in(room, whom).await?;
-            out.put(&done("let-in", room, whom), |_| line("", whom, "may join", room))?;
+            out.put(&done("let-in", room, whom), |_| line("", whom, "can now join", room))?;
         }
         Order::HandOver(InRoom { room, whom }) => {
             let room = &room_there(chat, room).await?;
@@ -155,22 +157,20 @@ pub async fn run(run: &Run, order: &Order) -> Result<(), Trouble> {
                 ..DoneObject::default()
             };
             out.put(&object, |_| {
-                let writers = object.writers.map(|who| format!("written in by {who}"));
+                let writers = object.writers.map(|who| format!("writable by {who}"));
                 let how = [words.0, words.1, writers.as_deref()];
                 let how: Vec<&str> = how.into_iter().flatten().collect();
                 let opened = match first {
-                    Some(Door::Open) => "; everybody can read what was said there before, too",
+                    Some(Door::Open) => "; everyone can also read its earlier messages",
                     _ => "",
                 };
-                format!("{} is {} now{opened}", safe::one_line(room), how.join(", "))
+                format!("{} is now {}{opened}", safe::one_line(room), how.join(", "))
             })?;
         }
         Order::Group { people, name } => {
             let room = &chat.group(name.as_deref(), people).await?;
             let object = DoneObject { kind: "group", room: Some(room), ..DoneObject::default() };
-            out.put(&object, |_| {
-                format!("{} is there, with all of you in it", safe::one_line(room))
-            })?;
+            out.put(&object, |_| format!("the group {} is ready", safe::one_line(room)))?;
         }
     }
     Ok(())

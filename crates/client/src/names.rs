@@ -15,7 +15,7 @@ pub async fn make(run: &Run, room: &str) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     chat.make_room(room).await?;
     let object = DoneObject { kind: "made", room: Some(room), ..Default::default() };
-    run.out.put(&object, |_| format!("made {}", safe::one_line(room)))
+    run.out.put(&object, |_| format!("created {}", safe::one_line(room)))
 }
 
 pub async fn rename(run: &Run, room: &str, new: &str) -> Result<(), Trouble> {
@@ -25,7 +25,7 @@ pub async fn rename(run: &Run, room: &str, new: &str) -> Result<(), Trouble> {
     let (room, before) = (Some(new), Some(before.as_str()));
     let object = DoneObject { kind: "renamed", room, before, ..Default::default() };
     let before = safe::one_line(before.unwrap_or_default());
-    run.out.put(&object, |_| format!("{before} is called {} now", safe::one_line(new)))
+    run.out.put(&object, |_| format!("renamed {before} to {}", safe::one_line(new)))
 }
 
 pub async fn delete(run: &Run, room: &str) -> Result<(), Trouble> {
@@ -54,7 +54,7 @@ pub async fn new_room(chat: &Chat, to: &Target) -> Option<String> {
     let near = nearest(room, others);
     let near = near.map_or_else(String::new, |near| format!(" Did you mean {near}?"));
     let typed = in_a_shell(room);
-    Some(format!("{room} is a new room.{near} `chatty delete {typed}` takes it back."))
+    Some(format!("{room} is a new room.{near} To undo: `chatty delete {typed}`"))
 }
 
 /// A name as it is typed into a shell.

@@ -122,7 +122,7 @@ pub fn print(line: &str) -> Result<(), Trouble> {
     written.map_err(|error| match error.kind() {
         // A reader that went away wants no more and no complaint either.
         ErrorKind::BrokenPipe => Trouble::Silent,
-        _ => Trouble::Say(format!("standard output cannot be written: {error}")),
+        _ => Trouble::Say(format!("can't write to standard output: {error}")),
     })
 }
 
@@ -209,21 +209,23 @@ pub fn note_event(event: &Event) {
     match event {
         // What is held back was told.
         Event::Lost { why: LostWhy::Looking, .. } => {}
-        Event::Lost { server, why } => note(&format!("{server}: {why}; going on elsewhere")),
+        Event::Lost { server, why } => note(&format!("{server}: {why}; switching servers")),
         Event::Attached(attached) => {
             if attached.outage.is_some() {
-                note(&format!("going on at {}", attached.server));
+                note(&format!("connected to {}", attached.server));
             }
             if let Some(stale) = stale_line(attached) {
                 note(&stale);
             }
         }
         Event::Named { nick, taken: Some(taken) } => {
-            note(&format!("somebody else is called {taken}: you are {nick}"));
+            note(&format!("the name {taken} is taken: you are {nick}"));
         }
         Event::Held { server, why } => note(&held_line(server, why)),
         Event::Notice(text) => note(text),
-        Event::Unkept(why) => complain(&format!("messages are no longer kept in a file: {why}")),
+        Event::Unkept(why) => {
+            complain(&format!("unsent messages are no longer saved to disk: {why}"))
+        }
         _ => {}
     }
 }
@@ -239,7 +241,7 @@ pub fn stale_line(attached: &Attached) -> Option<String> {
     (missing > 0).then(|| {
         let server = &attached.server;
         format!(
-            "{server} lacks {missing} events that were seen elsewhere; if they do not come its log says why"
+            "{server} is missing {missing} events that were seen elsewhere; if they don't arrive, check its log"
         )
     })
 }
@@ -250,7 +252,7 @@ pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
         let names: Vec<_> = unreachable.iter().map(|slot| slot.as_str()).collect();
         return Some(format!("unreachable: {}; there may be more", names.join(", ")));
     }
-    (!complete).then(|| "not complete: the server may lack some of what the others have".into())
+    (!complete).then(|| "incomplete: this server may be missing data that the others have".into())
 }
 
 /// Whether an answer is all there is, on standard error if not.
@@ -265,7 +267,7 @@ pub fn unacknowledged(count: usize, kept: usize) -> String {
     let next = match count.saturating_sub(kept) {
         _ if kept == 0 => String::new(),
         0 => "; they are sent at the next start".to_owned(),
-        lost => format!("; all but {lost} are sent at the next start, say the last {lost} again"),
+        lost => format!("; all but {lost} are sent at the next start, resend the last {lost}"),
     };
     format!("{count} of your messages were not acknowledged{next}")
 }
@@ -309,7 +311,7 @@ mod tests {
     fn only_what_is_in_the_outbox_is_promised_for_the_next_start() {
         let told = |kept| unacknowledged(3, kept);
         assert!(told(3).ends_with("; they are sent at the next start"));
-        assert!(told(2).ends_with("; all but 1 are sent at the next start, say the last 1 again"));
+        assert!(told(2).ends_with("; all but 1 are sent at the next start, resend the last 1"));
         assert_eq!(told(0), "3 of your messages were not acknowledged");
     }
 }

@@ -61,27 +61,26 @@ pub enum OutboxError {
         source: io::Error,
     },
     /// Another process has it.
-    #[error("another chatty has the outbox {} open; end it, or use another file", file.display())]
+    #[error("another chatty has the outbox {} open; quit it, or use another file", file.display())]
     Busy {
         /// Which.
         file: PathBuf,
     },
     /// It is something else.
-    #[error("{} is not an outbox of chatty; name another file", file.display())]
+    #[error("{} is not a chatty outbox; use another file", file.display())]
     Foreign {
         /// Which.
         file: PathBuf,
     },
     /// It is another cluster's.
-    #[error("the outbox {} is of another cluster; name another file", file.display())]
+    #[error("the outbox {} belongs to another cluster; use another file", file.display())]
     OtherCluster {
         /// Which.
         file: PathBuf,
     },
     /// It is another account's, and messages wait in it.
     #[error(
-        "the outbox {} holds {} of another account; come with the --nick or --identity of that \
-         one, or name another file", file.display(), messages(*.count)
+        "the outbox {} holds {} of another account; use that account's --nick or --identity, or another file", file.display(), messages(*.count)
     )]
     OtherAccount {
         /// Which.
@@ -91,8 +90,8 @@ pub enum OutboxError {
     },
     /// Its bytes have changed.
     #[error(
-        "the outbox {} is damaged at byte {at}: sending from it could say things twice. Move it \
-         away; {} can be read in it", file.display(), messages(*.count)
+        "the outbox {} is damaged at byte {at}: sending from it could duplicate messages. Move \
+         it away; {} can be read in it", file.display(), messages(*.count)
     )]
     Damaged {
         /// Which.

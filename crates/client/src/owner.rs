@@ -132,7 +132,7 @@ pub async fn free(run: &Run, whom: &str) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     chat.free_name(whom).await?;
     let object = DoneObject { kind: "freed", nick: Some(whom), ..Default::default() };
-    run.out.put(&object, |_| format!("anybody can be called {} now", safe::one_line(whom)))
+    run.out.put(&object, |_| format!("the name {} is available again", safe::one_line(whom)))
 }
 
 pub async fn appoint(
@@ -146,7 +146,7 @@ pub async fn appoint(
         (Some(whom), _) => give(chat, run.out, Some(first), whom, Rank::Op).await,
         (None, Some(office)) => give(chat, run.out, None, first, office.into()).await,
         (None, None) => {
-            let why = "say which room he is to be op of, or --as what he is for the cluster";
+            let why = "name the room to make them a moderator of, or use --as to set their role in the cluster";
             Err(Trouble::Usage(why.into()))
         }
     }

@@ -59,9 +59,7 @@ impl Passwords {
             Self::Person => ask(what)?,
         };
         if password.is_empty() {
-            return Err(Trouble::Say(format!(
-                "{what} is missing: each stands on a line of its own"
-            )));
+            return Err(Trouble::Say(format!("{what} is missing: put each on its own line")));
         }
         Ok(Secret::new(password))
     }
@@ -73,10 +71,8 @@ impl Passwords {
     pub fn next_new(&mut self, what: &str) -> Result<Secret, Trouble> {
         let password = self.next(what)?;
         password.check_new().map_err(Trouble::Say)?;
-        if matches!(self, Self::Person) && self.next("the same again")? != password {
-            return Err(Trouble::Say(
-                "these are two different passwords; nothing was changed".into(),
-            ));
+        if matches!(self, Self::Person) && self.next("repeat it")? != password {
+            return Err(Trouble::Say("the passwords don't match; nothing was changed".into()));
         }
         Ok(password)
     }
@@ -168,7 +164,7 @@ mod tests {
         let mut two = passwords("old horse \r\n battery staple\n");
         assert_eq!(two.next("the old one").unwrap().reveal(), "old horse ");
         assert_eq!(two.next_new("the new one").unwrap().reveal(), " battery staple");
-        let why = "another is missing: each stands on a line of its own";
+        let why = "another is missing: put each on its own line";
         assert!(matches!(two.next("another"), Err(Trouble::Say(said)) if said == why));
         assert!(passwords("short").next_new("the new one").is_err());
     }

@@ -46,7 +46,7 @@ pub async fn start_invited(
 async fn begin(
     starting: impl Future<Output = Result<(Chat, Events), ConnectError>>,
 ) -> Result<(Chat, Events), ConnectError> {
-    let other = "another chatty is making this account: waiting until it has reached a server";
+    let other = "another chatty is creating this account: waiting until it has reached a server";
     let (chat, events) = or_say(other, starting).await?;
     tokio::spawn(watch(chat.clone()));
     Ok((chat, events))

@@ -47,7 +47,7 @@ pub async fn tell(chat: &Chat, out: Out, room: &str) -> Result<(), Trouble> {
         Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),
         Err(Failure::Refused(Code::Unknown, _)) => Ok(()),
         Err(failure) => {
-            out::complain(&format!("what is pinned in {room} is not shown: {failure}"));
+            out::complain(&format!("could not load the pins of {room}: {failure}"));
             Ok(())
         }
     }

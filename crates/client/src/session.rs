@@ -25,7 +25,7 @@ use tokio::task::JoinHandle;
 const LANDING: &str = "lobby";
 /// What to tell somebody who has another session open.
 const NO_OUTBOX: &str =
-    "another chatty of yours is open: if this one crashes, messages not sent yet are lost";
+    "another chatty of yours is running: if this one crashes, its unsent messages are lost";
 /// How long a goodbye waits for its answer.
 const SETTLE: Duration = Duration::from_millis(200);
 
@@ -309,8 +309,7 @@ impl ViewSession {
     /// Without a place for what is half said the session goes on, and that is said once.
     fn give_up_drafts(&mut self, error: &io::Error) {
         let Some(Drafts { file, .. }) = self.drafts.take() else { return };
-        let text =
-            format!("what you type and do not send cannot be kept: {}: {error}", file.display());
+        let text = format!("drafts can't be saved: {}: {error}", file.display());
         self.driver.with(|view, _| view.trouble(text));
     }
 
@@ -319,7 +318,7 @@ impl ViewSession {
             Ok(None) => {}
             Ok(Some(file)) => {
                 let file = file.display();
-                self.show_info(format!("the account that was kept here is in {file} now"));
+                self.show_info(format!("the account previously stored here was moved to {file}"));
             }
             Err(error) => {
                 // Said once.

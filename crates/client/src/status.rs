@@ -122,8 +122,10 @@ fn lines(paint: Paint, object: &ServerReport) -> String {
     }
     if report.standing != Standing::Sound.to_string() {
         let what = match report.standing.as_str() {
-            "lossy" => "it lost some data, and fetches that from the others",
-            _ => "it counts for nothing until it is wiped and comes back as a new server",
+            "lossy" => "it lost some data and is refetching it from the others",
+            _ => {
+                "it does not count toward the majority until it is wiped and rejoins as a new server"
+            }
         };
         text += &paint.text("31", &format!("\n  disk is {}: {what}", report.standing));
     }
@@ -150,13 +152,15 @@ fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
 fn certificate(paint: Paint, days: i64) -> String {
     let urgent = |left: &str| paint.text("31", &format!("{left}: renew it now"));
     match days {
-        ..0 => urgent("certificate has ended"),
-        0 => urgent("certificate ends within a day"),
-        1..CERTIFICATE_URGENT_DAYS => urgent(&format!("certificate ends in {}", self::days(days))),
-        CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
-            paint.text("33", &format!("certificate ends in {days} days: renew it"))
+        ..0 => urgent("certificate has expired"),
+        0 => urgent("certificate expires within a day"),
+        1..CERTIFICATE_URGENT_DAYS => {
+            urgent(&format!("certificate expires in {}", self::days(days)))
         }
-        _ => paint.quiet(&format!("certificate good for {days} days")),
+        CERTIFICATE_URGENT_DAYS..CERTIFICATE_DAYS => {
+            paint.text("33", &format!("certificate expires in {days} days: renew it"))
+        }
+        _ => paint.quiet(&format!("certificate valid for {days} days")),
     }
 }
 
@@ -233,12 +237,12 @@ mod tests {
     #[test]
     fn an_ended_certificate_is_told_from_one_that_ends_and_both_from_one_that_is_good() {
         let words = |days| certificate(Paint::None, days);
-        assert_eq!(words(-1), "certificate has ended: renew it now");
-        assert_eq!(words(0), "certificate ends within a day: renew it now");
-        assert_eq!(words(1), "certificate ends in 1 day: renew it now");
-        assert_eq!(words(6), "certificate ends in 6 days: renew it now");
-        assert_eq!(words(7), "certificate ends in 7 days: renew it");
-        assert_eq!(words(29), "certificate ends in 29 days: renew it");
-        assert_eq!(words(30), "certificate good for 30 days");
+        assert_eq!(words(-1), "certificate has expired: renew it now");
+        assert_eq!(words(0), "certificate expires within a day: renew it now");
+        assert_eq!(words(1), "certificate expires in 1 day: renew it now");
+        assert_eq!(words(6), "certificate expires in 6 days: renew it now");
+        assert_eq!(words(7), "certificate expires in 7 days: renew it");
+        assert_eq!(words(29), "certificate expires in 29 days: renew it");
+        assert_eq!(words(30), "certificate valid for 30 days");
     }
 }

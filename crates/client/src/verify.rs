@@ -58,13 +58,13 @@ impl Verdict {
         let listed = |names: Vec<&str>| names.join(", ");
         let mut what = Vec::new();
         if self.difference.is_some() {
-            what.push("the servers do not show the same".to_owned());
+            what.push("the servers' data differs".to_owned());
         }
         if self.silent.len() == servers {
             what.push("not verified: no server of the cluster answers".to_owned());
         } else if !self.silent.is_empty() {
             let names = listed(self.silent.keys().map(String::as_str).collect());
-            what.push(format!("not verified: no answer of {names}"));
+            what.push(format!("not verified: no answer from {names}"));
         }
         if !self.unsound.is_empty() {
             let names = listed(self.unsound.iter().map(String::as_str).collect());
@@ -93,7 +93,7 @@ pub async fn run(cluster: &Cluster, to: Out) -> Result<(), Trouble> {
         let sound = reason.is_none();
         let object = DiskObject { kind: "disk", server: &name, events, sound, reason };
         to.put(&object, |_| match reason {
-            None => format!("{name}: {events} events read, all as they were written"),
+            None => format!("{name}: {events} events read, all intact"),
             Some(why) => format!("{name}: {}", safe::one_line(why)),
         })?;
         if !sound && !verdict.silent.contains_key(&name) {
@@ -117,7 +117,7 @@ impl Told {
             self.events = events;
             out::note(&format!("{name}: {events} events read"));
         } else if !std::mem::replace(&mut self.rooms, true) {
-            out::note(&format!("{name}: looking for them in their rooms"));
+            out::note(&format!("{name}: checking them against their rooms"));
         }
     }
 }
@@ -166,8 +166,8 @@ async fn agreement(cluster: &Cluster, to: Out) -> Result<Verdict, Trouble> {
 fn same(servers: usize, rooms: usize) -> String {
     let rooms = out::count(rooms as u64, "room", "rooms");
     match servers {
-        1 => format!("1 server shows the same in {rooms}"),
-        many => format!("{many} servers show the same in {rooms}"),
+        1 => format!("1 server is consistent in {rooms}"),
+        many => format!("{many} servers agree on {rooms}"),
     }
 }
 
@@ -239,9 +239,9 @@ mod tests {
 
     #[test]
     fn one_server_and_one_room_are_no_servers_and_rooms() {
-        assert_eq!(same(1, 1), "1 server shows the same in 1 room");
-        assert_eq!(same(3, 1), "3 servers show the same in 1 room");
-        assert_eq!(same(2, 0), "2 servers show the same in 0 rooms");
+        assert_eq!(same(1, 1), "1 server is consistent in 1 room");
+        assert_eq!(same(3, 1), "3 servers agree on 1 room");
+        assert_eq!(same(2, 0), "2 servers agree on 0 rooms");
     }
 
     /// What a server shows: rooms, their messages and digests.
@@ -322,7 +322,7 @@ mod tests {
         let all = Verdict { silent: silent(&["s1", "s2", "s3"]), ..Verdict::default() };
         assert_eq!(words(all).unwrap(), "not verified: no server of the cluster answers");
         let one = Verdict { silent: silent(&["s2"]), ..Verdict::default() };
-        assert_eq!(words(one).unwrap(), "not verified: no answer of s2");
+        assert_eq!(words(one).unwrap(), "not verified: no answer from s2");
         let both = Verdict {
             difference: Some("room lobby differs".into()),
             silent: silent(&["s2"]),
@@ -330,8 +330,7 @@ mod tests {
         };
         assert_eq!(
             words(both).unwrap(),
-            "the servers do not show the same; not verified: no answer of s2; not verified: the \
-             disk of s3"
+            "the servers' data differs; not verified: no answer from s2; not verified: the disk of s3"
         );
     }
 }

@@ -91,7 +91,7 @@ impl View {
         if let Said::Text(_) | Said::Marked(..) = said
             && let Some(why) = self.silence(front)
         {
-            let text = format!("{why}. What you wrote is kept here, and was not sent.");
+            let text = format!("{why}. Your message was not sent and is saved as a draft.");
             return self.tell(front, EntryKind::Error, text);
         }
         if !matches!(said, Said::Wrong(_)) {
@@ -140,9 +140,9 @@ impl View {
             Said::In(room, text) => self.say_in(&room, text, draft),
             Said::Away(why) => {
                 let text = if why.is_some() {
-                    "you are away; /back when you are not"
+                    "You are marked as away. Type /back when you return."
                 } else {
-                    "welcome back"
+                    "You are no longer marked as away."
                 };
                 self.away.clone_from(&why);
                 self.is_seen_away = false;
@@ -169,8 +169,7 @@ impl View {
             Said::Clear => self.clear(front),
             Said::LetIn(nick, room) => self.let_into(front, &room, nick),
             Said::Register(name, Some(password)) => {
-                let text =
-                    format!("{name} is yours now; /login {name} brings you here from anywhere");
+                let text = format!("You registered {name}. Use /login {name} on other devices.");
                 let register = Register { name, password, device: self.device.clone() };
                 self.ask_feature(front, Asked::Renewed(text), &register);
             }
@@ -181,7 +180,8 @@ impl View {
                 }
             }
             Said::Register(_, None) | Said::Login(_, None) => {
-                let text = "first the name, then the password; it is not shown while you type it";
+                let text =
+                    "Type your name, then your password. The password is hidden as you type.";
                 self.tell(front, EntryKind::Error, text.into());
             }
             Said::Quit => self.act(Action::Quit),
@@ -237,12 +237,12 @@ impl View {
             Said::Pins => self.ask_feature(front, Asked::Pins, &Pins { room: id }),
             Said::Pin(text, switch) => {
                 let Some((author, line)) = self.find_line(front, text.as_deref(), switch) else {
-                    let text = "no line that is here has these words in it; scroll up to it first";
+                    let text = "No loaded message contains that text. Scroll up to it first.";
                     return self.tell(front, EntryKind::Error, text.into());
                 };
                 let (place, text) = match switch {
-                    Switch::On => (Place::Up, "pinned; /pins shows all"),
-                    Switch::Off => (Place::Down, "taken down"),
+                    Switch::On => (Place::Up, "Message pinned. /pins lists all pins."),
+                    Switch::Off => (Place::Down, "Message unpinned."),
                 };
                 let pin = Pin { room: id, author, line, place };
                 self.ask_feature(front, Asked::Done(text.into()), &pin);
@@ -252,7 +252,7 @@ impl View {
     }
 
     pub(crate) fn no_room(&mut self, front: ConversationId) {
-        let text = "that is something for a room; go to one first (Ctrl-K, or /join ROOM)";
+        let text = "That command only works in a room. Open one first (Ctrl-K, or /join ROOM).";
         self.tell(front, EntryKind::Error, text.into());
     }
 

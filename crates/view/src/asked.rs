@@ -115,7 +115,10 @@ impl View {
                     self.join(&name);
                     self.arrive(self.room_called(&name), ahead);
                 }
-                None => self.tell_front(EntryKind::Info, format!("made: /join {name} goes there")),
+                None => self.tell_front(
+                    EntryKind::Info,
+                    format!("Room created. Use /join {name} to open it."),
+                ),
             },
             (Asked::CreateRoom(room), answer) => self.on_room_created(room, answer),
             (Asked::Directory, Answer::Rooms(list)) => {
@@ -142,11 +145,14 @@ impl View {
                     self.go(ConversationId::Room(opened.room.id));
                 } else {
                     // Somebody who is writing goes on writing there.
-                    let text = format!("you are in {}: it is in your list", opened.room.name);
+                    let text = format!(
+                        "You joined {}. It is in your conversation list.",
+                        opened.room.name
+                    );
                     self.tell_front(EntryKind::Info, text);
                 }
             }
-            (Asked::Accept, _) => self.tell(conv, EntryKind::Info, "you are in".into()),
+            (Asked::Accept, _) => self.tell(conv, EntryKind::Info, "Invitation accepted.".into()),
             (Asked::Suspend(reason), Answer::Who(found)) => {
                 if let Some(person) = found.people.into_iter().next() {
                     self.suspend(conv, &person, reason);
@@ -156,12 +162,12 @@ impl View {
             (Asked::Places { care, behind }, _) => self.on_places(conv, care, behind),
             (Asked::Leave, _) => self.was_left(conv),
             (Asked::Who, Answer::Who(list)) => {
-                let text = format!("in {}:\n{}", list.room, lists::people(list.people));
+                let text = format!("Members of {}:\n{}", list.room, lists::people(list.people));
                 self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Rooms, Answer::Rooms(list)) => {
                 let text =
-                    format!("the rooms, /join NAME to go there:\n{}", lists::rooms(&list.rooms));
+                    format!("Rooms (/join NAME to join one):\n{}", lists::rooms(&list.rooms));
                 self.tell(conv, EntryKind::Info, text);
             }
             (Asked::Topic, Answer::Topic(topic)) if topic.topic.is_empty() => {

@@ -166,8 +166,8 @@ fn is_nickserv(name: &str) -> bool {
 }
 
 /// The answer to a line that is no command, but may have a password in it.
-const PERHAPS_A_PASSWORD: &str = "that may be a password, so it was not said. To log in: /login NAME PASS. To say it, \
-                                  begin with two slashes";
+const PERHAPS_A_PASSWORD: &str = "Not sent, because it may contain a password. To log in: /login \
+                                  NAME PASS. To send it as a message, start with two slashes.";
 
 /// What a line says. It is gone through a fixed number of times, so a long one costs no more than its length.
 pub fn parse(line: &str) -> Said {
@@ -253,7 +253,10 @@ fn command(after: &str) -> Option<Said> {
         // Don't suggest a way to send a password.
         return Some(Said::Wrong(why));
     }
-    Some(Said::Wrong(format!("{why} To say it, begin with two slashes: //{}", short(typed))))
+    Some(Said::Wrong(format!(
+        "{why} To send it as a message, start with two slashes: //{}",
+        short(typed)
+    )))
 }
 
 /// Names that people type who talk about computers: `/etc` is no mistyped command.
@@ -281,7 +284,7 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         // After `#room`, IRC has a password: no room has one here.
         "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
             let name = rest.split_whitespace().collect::<Vec<&str>>().join("-");
-            return Err(format!("a name has no blanks in it: /{command} {}", short(&name)));
+            return Err(format!("Names can't contain spaces. Try /{command} {}", short(&name)));
         }
         "join" => Said::Room(room(command, first)?),
         "nick" => Said::Nick(person(command, first)?),
@@ -320,7 +323,7 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         "invite" if !more.is_empty() => {
             Said::LetIn(person(command, first)?, room(command, split(more).0)?)
         }
-        "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "handover"
+        "ban" | "unban" | "quiet" | "unquiet" | "invite" | "room" | "close-room" | "transfer"
         | "group" => Said::Order(orders::read(command, rest)?),
         "password" | "devices" | "logout" | "whois" | "unsuspend" | "reset-password" | "free"
         | "appoint" => Said::Errand(errands::read(command, rest)?),
@@ -374,7 +377,7 @@ pub(crate) fn place(command: &str, typed: &str) -> Result<Option<String>, String
 pub(crate) fn person(command: &str, typed: &str) -> Result<String, String> {
     let name = typed.trim_matches(is_invisible);
     if name.starts_with('#') {
-        return Err(format!("{} is a room and no person: {}", short(name), usage(command)));
+        return Err(format!("{} is a room, not a user. Usage: {}", short(name), usage(command)));
     }
     // Other programs complete a name to `bob:` or `bob,`.
     match name.trim_start_matches('@').trim_end_matches([':', ',']) {
@@ -384,7 +387,7 @@ pub(crate) fn person(command: &str, typed: &str) -> Result<String, String> {
 }
 
 fn incomplete(command: &str) -> String {
-    format!("something is missing: {}", usage(command))
+    format!("Usage: {}", usage(command))
 }
 
 /// The first word, and what follows it.

@@ -7,9 +7,9 @@ use crate::grammar::{ALSO, COMMANDS, Command, OPS, OWNER, commands, rows_of, unk
 
 /// Headings of commands that most people do not need, and who needs them.
 const FOR_SOME: [(&str, &str); 3] = [
-    (OPS, "for founder and ops of a room"),
-    (OWNER, "links, and the cluster's owner"),
-    (ALSO, "words of irssi, WeeChat, Slack"),
+    (OPS, "commands for room moderators"),
+    (OWNER, "invitations and owner commands"),
+    (ALSO, "irssi, WeeChat, Slack commands"),
 ];
 /// Commands that concern a room.
 const OF_ROOMS: &str = "/topic";
@@ -68,9 +68,9 @@ pub(crate) fn about(asked: &str) -> String {
 }
 
 fn explained(row: &Command) -> String {
-    let mut help = format!("{}\n{}\nfor example: {}", row.usage, row.what, row.example);
+    let mut help = format!("{}\n{}\nExample: {}", row.usage, row.what, row.example);
     for (at, (word, _)) in row.also.iter().enumerate() {
-        help.push_str(if at == 0 { "\nalso: /" } else { ", /" });
+        help.push_str(if at == 0 { "\nAliases: /" } else { ", /" });
         help.push_str(word);
     }
     help
@@ -112,7 +112,7 @@ mod tests {
     #[test]
     fn the_help_fits_what_is_in_front() {
         assert_eq!(more(Some(Rank::Member), None), ["/topic"]);
-        assert_eq!(more(Some(Rank::Founder), Some(Rank::Op)), ["/handover", "/delete"]);
+        assert_eq!(more(Some(Rank::Founder), Some(Rank::Op)), ["/transfer", "/delete"]);
         let for_ops = more(Some(Rank::Op), Some(Rank::Member));
         assert!(for_ops.contains(&"/kick".to_owned()) && !for_ops.contains(&"/own".to_owned()));
     }
@@ -138,11 +138,11 @@ mod tests {
 
     #[test]
     fn the_help_on_one_command_has_an_example() {
-        let join = "/join ROOM\ngo to a room, or make one\nfor example: /join tea\nalso: /j, /open";
+        let join = "/join ROOM\njoin or create a room\nExample: /join tea\nAliases: /j, /open";
         for asked in ["join", "/JOIN", "j"] {
             assert_eq!(about(asked), join);
         }
-        assert_eq!(about("joni"), "there is no /joni; did you mean /join?");
+        assert_eq!(about("joni"), "Unknown command /joni. Did you mean /join?");
         let ways = ["/appoint NICK [ROOM]\n", "\n/appoint NICK as inviter\n"];
         assert!(ways.iter().all(|way| about("appoint").contains(way)), "{}", about("appoint"));
     }

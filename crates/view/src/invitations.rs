@@ -59,8 +59,10 @@ impl View {
     /// Shows the links that `/link` created.
     pub(crate) fn show_links(&mut self, conv: ConversationId) {
         let links: Vec<&str> = self.affairs.links.iter().map(Secret::reveal).collect();
-        let mut text =
-            format!("whoever opens one of these within a week comes in:\n{}", links.join("\n"));
+        let mut text = format!(
+            "Share one of these invitation links. They expire in a week:\n{}",
+            links.join("\n")
+        );
         if let Some(created) = &self.affairs.created_invitation {
             if !created.admits_newcomers {
                 text += "\nWhere guests are not allowed, they need an account already.";

@@ -105,23 +105,21 @@ fn happened(body: Body, is_ban: bool) -> Option<(String, String)> {
             let whom = body.account_nick;
             (
                 body.nick,
-                if is_ban { format!("banned {whom}{why}") } else { format!("put {whom} out{why}") },
+                if is_ban { format!("banned {whom}{why}") } else { format!("removed {whom}{why}") },
             )
         }
         Body::Role(body) => {
             let what = match body.role {
-                Rank::Member => "is no op any more",
-                Rank::Op | Rank::Founder => "is op now",
+                Rank::Member => "is no longer a moderator",
+                Rank::Op | Rank::Founder => "is now a moderator",
             };
-            (body.nick, format!("decided: {} {what}", body.account_nick))
+            (body.nick, format!("changed a role: {} {what}", body.account_nick))
         }
-        Body::Topic(body) if body.text.is_empty() => (body.nick, "took the topic away".into()),
+        Body::Topic(body) if body.text.is_empty() => (body.nick, "cleared the topic".into()),
         Body::Topic(body) => (body.nick, format!("set the topic: {}", body.text)),
-        Body::Keep(body) => {
-            (body.nick, format!("set how long messages are kept: {}", kept(body.keep)))
-        }
+        Body::Keep(body) => (body.nick, format!("set message retention: {}", kept(body.keep))),
         Body::Nick(body) if body.before.is_empty() => return None,
-        Body::Nick(body) => (body.before, format!("is {} now", body.nick)),
+        Body::Nick(body) => (body.before, format!("is now known as {}", body.nick)),
         Body::Boot(_)
         | Body::Msg(_)
         | Body::Direct(_)
@@ -140,7 +138,7 @@ pub(crate) fn kept(keep: Retention) -> String {
     });
     let messages = (keep.messages > 0).then(|| format!("the last {} messages", keep.messages));
     match (days, messages) {
-        (None, None) => "for ever".into(),
+        (None, None) => "forever".into(),
         (Some(one), None) | (None, Some(one)) => one,
         (Some(days), Some(messages)) => format!("{days}, and {messages}"),
     }

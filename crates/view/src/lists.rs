@@ -18,7 +18,7 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
     if all > LISTED_MAX {
         lines.push(format!("and {} more", all - LISTED_MAX));
     }
-    if lines.is_empty() { "  nobody and nothing".into() } else { lines.join("\n") }
+    if lines.is_empty() { "  (none)".into() } else { lines.join("\n") }
 }
 
 /// Who is in a room: first those who are here, then by rank and by name. In a crowd the first have a line each, and all
@@ -39,7 +39,7 @@ pub(crate) fn people(mut people: Vec<Participant>) -> String {
 fn person(person: &Participant) -> String {
     let rank = match person.rank {
         Rank::Founder => " (founder)",
-        Rank::Op => " (op)",
+        Rank::Op => " (moderator)",
         Rank::Member => "",
     };
     let place = match person.servers.as_slice() {
@@ -54,8 +54,8 @@ fn person(person: &Participant) -> String {
 /// My present name. `taken` is the one I asked for, if it is somebody else's.
 pub(crate) fn named(nick: &str, taken: Option<&str>) -> String {
     match taken {
-        Some(taken) => format!("{taken} is somebody else's name: you are {nick} now"),
-        None => format!("you are {nick} now"),
+        Some(taken) => format!("The name {taken} is taken. You are now known as {nick}."),
+        None => format!("You are now known as {nick}."),
     }
 }
 
@@ -74,7 +74,7 @@ fn room(room: &RoomInfo) -> String {
 /// The topic of a room; who set it, and when in unix milliseconds, if that is known.
 pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms: u64) -> String {
     const HOUR_MS: u64 = 3_600_000;
-    let Some((nick, at_ms)) = set else { return format!("topic of {room}: {topic}") };
+    let Some((nick, at_ms)) = set else { return format!("Topic of {room}: {topic}") };
     // Nobody knows here when midnight is.
     let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
         0 => "less than an hour ago".to_owned(),
@@ -83,12 +83,12 @@ pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms:
         24..48 => "a day ago".to_owned(),
         hours => format!("{} days ago", hours / 24),
     };
-    format!("topic of {room}, set by {nick} {when}: {topic}")
+    format!("Topic of {room}, set by {nick} {when}: {topic}")
 }
 
 /// The servers, as one of them sees them.
 pub(crate) fn servers(status: &Status) -> String {
-    let mut lines = vec![format!("  {}: {} (you are here)", status.server, status.state)];
+    let mut lines = vec![format!("  {}: {} (connected)", status.server, status.state)];
     for link in &status.links {
         let behind = if link.behind > 0 {
             format!(", {} events behind", link.behind)
@@ -97,13 +97,13 @@ pub(crate) fn servers(status: &Status) -> String {
         };
         lines.push(format!("  {}: {}{behind}", link.server, link.state));
     }
-    format!("the servers:\n{}", lines.join("\n"))
+    format!("Servers:\n{}", lines.join("\n"))
 }
 
 /// The pinned lines.
 pub(crate) fn pinned(lines: &[Line]) -> String {
     if lines.is_empty() {
-        return "nothing is pinned here; ops pin a line with /pin and a word of it".into();
+        return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
     }
     let one = |line: &Line| {
         let entry = line::entry(EntryId(0), line, None)?;
@@ -132,13 +132,14 @@ mod tests {
             participant("Bob", Rank::Member, &["s1", "s2"]),
             participant("dan", Rank::Op, &["s2"]),
         ];
-        let told = "  dan (op), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
+        let told =
+            "  dan (moderator), at s2\n  Bob, at s1, s2\n  cid, at s1\n  ann (founder), away";
         assert_eq!(people(all), told);
     }
 
     #[test]
     fn a_topic_is_told_with_who_set_it_and_how_long_ago() {
-        let by = |when| format!("topic of deck, set by cook {when}: soup");
+        let by = |when| format!("Topic of deck, set by cook {when}: soup");
         for (hours, when) in [
             (0, "less than an hour ago"),
             (1, "an hour ago"),
@@ -149,7 +150,7 @@ mod tests {
             let now_ms = 5 + hours * 3_600_000;
             assert_eq!(topic("deck", "soup", Some(("cook".into(), 5)), now_ms), by(when));
         }
-        assert_eq!(topic("deck", "soup", None, 5), "topic of deck: soup");
+        assert_eq!(topic("deck", "soup", None, 5), "Topic of deck: soup");
     }
 
     #[test]

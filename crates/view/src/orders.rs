@@ -17,7 +17,7 @@ use crate::view::View;
 
 /// What to tell somebody who opens a room to everybody.
 const OLD_LINES: &str =
-    "everybody can read now what was said here before, too; /room invited closes it again";
+    "Everyone can now read this room, including its earlier messages. /room private undoes this.";
 
 /// Something to be done about the room in front, but for [`Order::Group`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,7 +65,7 @@ pub(crate) fn read(command: &str, rest: &str) -> Result<Order, String> {
         "quiet" => Order::Quiet(nick()?, Switch::On),
         "unquiet" => Order::Quiet(nick()?, Switch::Off),
         "invite" => Order::LetIn(nick()?),
-        "handover" => Order::HandOver(nick()?),
+        "transfer" => Order::HandOver(nick()?),
         "group" => {
             nick()?;
             let people = rest.split_whitespace().map(|name| person(command, name));
@@ -81,14 +81,14 @@ pub(crate) fn rule(said: &str) -> Option<Rule> {
     let said = said.to_lowercase();
     let said = said.strip_prefix("writers ").unwrap_or(&said);
     Some(match said.trim() {
-        "open" | "-i" => Rule::Door(Door::Open),
+        "public" | "open" | "-i" => Rule::Door(Door::Open),
         "invited" | "closed" | "private" | "+i" => Rule::Door(Door::Invited),
         "listed" | "-s" | "-p" => Rule::Listing(Listing::Listed),
         "hidden" | "secret" | "+s" | "+p" => Rule::Listing(Listing::Hidden),
         "all" | "-m" => Rule::Writers(Writers::All),
         "members" => Rule::Writers(Writers::Members),
         "registered" | "+r" => Rule::Writers(Writers::Registered),
-        "ops" | "moderated" | "+m" => Rule::Writers(Writers::Ops),
+        "ops" | "moderators" | "moderated" | "+m" => Rule::Writers(Writers::Ops),
         _ => return None,
     })
 }
@@ -110,18 +110,18 @@ pub fn lasts_ms(text: &str) -> Option<u64> {
 /// How a room is, in words.
 fn words(name: &str, rules: Rules) -> String {
     let door = match rules.door {
-        Door::Open => "open to everybody",
-        Door::Invited => "by invitation",
+        Door::Open => "public",
+        Door::Invited => "private",
     };
     let listing = match rules.listing {
         Listing::Listed => "listed",
         Listing::Hidden => "hidden",
     };
     let writers = match rules.writers {
-        Writers::All => "all who are in it may write",
-        Writers::Members => "only members write",
-        Writers::Registered => "only people with a registered name write",
-        Writers::Ops => "only the founder and ops write",
+        Writers::All => "anyone in it can post",
+        Writers::Members => "only members can post",
+        Writers::Registered => "only registered users can post",
+        Writers::Ops => "only moderators can post",
     };
     format!("{name} is {door} and {listing}; {writers}")
 }
@@ -136,20 +136,22 @@ impl View {
         };
         match order {
             Order::Ban(nick, for_ms, reason) => {
-                let text = format!("{nick} is banned; /unban {nick} ends that");
+                let text = format!("Banned {nick}. Use /unban {nick} to lift the ban.");
                 let sentence = Sentence::Banned { for_ms, reason };
                 let ban = Ban { room, whom: Whom::Nick(nick), sentence };
                 self.ask_feature(front, Asked::Done(text), &ban);
             }
             Order::Unban(nick) => {
-                let text = format!("{nick} may come again");
+                let text = format!("Unbanned {nick}.");
                 let ban = Ban { room, whom: Whom::Nick(nick), sentence: Sentence::Lifted };
                 self.ask_feature(front, Asked::Done(text), &ban);
             }
             Order::Quiet(nick, to) => {
                 let text = match to {
-                    Switch::On => format!("{nick} reads only; /unquiet {nick} ends that"),
-                    Switch::Off => format!("{nick} may write again"),
+                    Switch::On => {
+                        format!("{nick} is now read-only. Use /unquiet {nick} to undo this.")
+                    }
+                    Switch::Off => format!("{nick} can post again."),
                 };
                 let quiet = Quiet { room, whom: Whom::Nick(nick), to };
                 self.ask_feature(front, Asked::Done(text), &quiet);
@@ -186,7 +188,7 @@ impl View {
 
     /// Lets somebody into a room, and tells that where it was asked for.
     pub(crate) fn let_in(&mut self, front: ConversationId, room: RoomId, nick: String) {
-        let text = format!("{nick} may join now, and is told so if he is there");
+        let text = format!("{nick} can now join, and is notified if online.");
         let let_in = LetIn { room, whom: Whom::Nick(nick) };
         self.ask_feature(front, Asked::Done(text), &let_in);
     }
@@ -200,7 +202,7 @@ impl View {
     fn tell_rules(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else { return };
         let text = words(&conversation.name, conversation.rules.unwrap_or_default());
-        let how = "/room open, invited, listed, hidden, all, members, registered or ops changes it";
+        let how = "To change it: /room public, private, listed, hidden, all, members, registered or moderated";
         self.tell(conv, EntryKind::Info, format!("{text}. {how}"));
     }
 
@@ -211,7 +213,7 @@ impl View {
             ToYou::Joinable { by } => {
                 self.tell_front(
                     EntryKind::Info,
-                    format!("{by} lets you into {name}: /join {name}"),
+                    format!("{by} invited you to {name}: /join {name}"),
                 );
             }
             ToYou::Open => {

@@ -39,7 +39,8 @@ impl View {
     }
 
     fn own(&mut self, conv: ConversationId, secret: Secret) {
-        let text = "this cluster is yours; /people shows who is here, /link lets others in";
+        let text =
+            "You now own this cluster. /people lists its users, and /link creates an invitation.";
         self.ask_feature(conv, Asked::Done(text.into()), &Own { secret });
     }
 
@@ -90,14 +91,16 @@ impl View {
         room: Option<RoomId>,
         people: Option<&str>,
     ) -> Result<(), &'static str> {
-        let people: u32 =
-            people.unwrap_or("1").parse().map_err(|_| "for how many people? /link 4")?;
+        let people: u32 = people
+            .unwrap_or("1")
+            .parse()
+            .map_err(|_| "Enter a number of people, for example /link 4")?;
         self.ask_feature(front, Asked::Links, &self.new_invitation(room, people));
         Ok(())
     }
 
     pub(crate) fn suspend(&mut self, conv: ConversationId, person: &Participant, reason: String) {
-        let text = format!("{} is out, on all servers; what he said stays", person.nick);
+        let text = format!("Suspended {} on all servers. Their messages remain.", person.nick);
         let suspend = Suspend { account: person.account, term: Term::ForGood, reason };
         self.ask_feature(conv, Asked::Done(text), &suspend);
     }
@@ -106,9 +109,9 @@ impl View {
     pub(crate) fn give_office(&mut self, conv: ConversationId, person: &Participant, rank: Rank) {
         let nick = &person.nick;
         let text = match rank {
-            Rank::Founder => format!("the cluster belongs to {nick} now"),
-            Rank::Op => format!("{nick} may invite people now, by /link cluster"),
-            Rank::Member => format!("{nick} may not invite people to the cluster any more"),
+            Rank::Founder => format!("{nick} now owns the cluster."),
+            Rank::Op => format!("{nick} can now invite people with /link cluster."),
+            Rank::Member => format!("{nick} can no longer invite people to the cluster."),
         };
         let appoint = Appoint { room: RoomId::cluster(), account: person.account, rank };
         self.ask_feature(conv, Asked::Done(text), &appoint);
@@ -117,7 +120,7 @@ impl View {
     /// Who is in the cluster.
     pub(crate) fn tell_residents(&mut self, conv: ConversationId) {
         let text = residents(&self.affairs.users);
-        self.tell(conv, EntryKind::Info, format!("in the cluster:\n{text}"));
+        self.tell(conv, EntryKind::Info, format!("Users in the cluster:\n{text}"));
     }
 }
 
@@ -125,12 +128,12 @@ impl View {
 fn secret_of(link: &str, wanted: Purpose) -> Result<Secret, &'static str> {
     match parts(link) {
         Some((_, purpose, secret)) if purpose == wanted => Ok(secret),
-        Some((_, Purpose::Own, _)) => Err("this link makes an owner of the cluster: /own LINK"),
-        Some(_) => Err("this is an invitation: /accept LINK"),
+        Some((_, Purpose::Own, _)) => Err("This is an owner's link. Use /own LINK."),
+        Some(_) => Err("This is an invitation. Use /accept LINK."),
         None if split_link(link).is_some() => {
             Err("This link resets a password. Open it in a browser, or with `chatty accept`.")
         }
-        None if link.contains('/') => Err("a part of the link is missing; copy all of it"),
+        None if link.contains('/') => Err("This link is incomplete. Copy all of it."),
         None => Ok(Secret::new(link)),
     }
 }
@@ -148,7 +151,7 @@ fn resident(resident: &UserSummary) -> String {
     let seen = if resident.presence == Presence::Online { "here" } else { "away" };
     let office = match resident.role {
         Role::Founder => " (owner)",
-        Role::Moderator => " (invites)",
+        Role::Moderator => " (inviter)",
         Role::Member => "",
     };
     let suspended = if resident.suspended.is_some() { ", suspended" } else { "" };
@@ -189,7 +192,7 @@ mod tests {
         assert_eq!(secret_of(&page, Purpose::Join), Ok(secret.clone()));
         assert_eq!(secret_of(secret.reveal(), Purpose::Join), Ok(secret));
         let other = secret_of(&page, Purpose::Own);
-        assert_eq!(other, Err("this is an invitation: /accept LINK"));
+        assert_eq!(other, Err("This is an invitation. Use /accept LINK."));
         assert!(secret_of("https://chat.example.org/", Purpose::Join).is_err());
     }
 }

@@ -36,8 +36,7 @@ impl View {
         conversation.lines.lower_notes();
         if is_made {
             let name = &opened.room.name;
-            let text =
-                format!("there was no room {name}: you made it. /delete {name} takes it back.");
+            let text = format!("Created the room {name}. Use /delete {name} to undo this.");
             self.tell(conv, EntryKind::Info, text);
         }
         self.watch(conv);

@@ -16,7 +16,7 @@ use crate::model::{ConversationId, EntryKind};
 use crate::view::View;
 
 /// The answer to who names a conversation that he has to go to first.
-pub(crate) const UNLISTED: &str = "that is not in your list; go there first";
+pub(crate) const UNLISTED: &str = "That conversation is not in your list. Open it first.";
 
 impl View {
     /// The conversation of the room with that name. If there is none, the id is one that no conversation has.
@@ -88,7 +88,7 @@ impl View {
             return;
         };
         let before = std::mem::replace(&mut known.name, name.to_owned());
-        self.tell(conv, EntryKind::Info, format!("{before} is called {name} now"));
+        self.tell(conv, EntryKind::Info, format!("{before} was renamed to {name}."));
     }
 
     /// Joins a room that is not in the list. If that makes the room, its person is told so: he may have mistyped it.

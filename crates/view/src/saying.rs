@@ -16,12 +16,12 @@ impl View {
     /// Says something in a conversation; tells whether that could be done.
     pub(crate) fn say(&mut self, conv: ConversationId, text: &str) -> bool {
         if self.logs_in() {
-            let why = "you are logging in: that was not sent. Say it again in a moment.";
+            let why = "Not sent, because you are still logging in. Try again in a moment.";
             self.tell(conv, EntryKind::Error, why.into());
             return false;
         }
         let Some(pieces) = pieces(text, PIECES_MAX) else {
-            let why = "that is too long: up to 1 MB can be said at once. It is kept in the box.";
+            let why = "That message is too long (the limit is 1 MB). It is saved as a draft.";
             self.tell(conv, EntryKind::Error, why.into());
             return false;
         };
@@ -137,8 +137,9 @@ impl View {
     /// that has taken it comes back. If its conversation is closed, its writer is told wherever he is.
     pub(crate) fn on_unsaid(&mut self, conv: ConversationId, ticket: Ticket, failure: &Failure) {
         if let Some(left) = self.take_left(ticket) {
-            let not = if failure.is_certain() { "was not said" } else { "was perhaps not said" };
-            return self.tell_front(EntryKind::Error, format!("{failure}. This {not} to {left}"));
+            let not = if failure.is_certain() { "was not sent" } else { "may not have been sent" };
+            return self
+                .tell_front(EntryKind::Error, format!("{failure}. This message {not} to {left}"));
         }
         let (me, mid) = (self.me(), self.client.given_up(ticket));
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };

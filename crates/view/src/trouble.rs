@@ -13,7 +13,7 @@ pub fn reason(server: &str, why: &LostWhy) -> String {
     let why = match why {
         // Most of these never were a connection.
         LostWhy::Closed(why) => why.clone(),
-        LostWhy::Silent => "it does not answer; is UDP let through?".into(),
+        LostWhy::Silent => "not responding; is UDP let through?".into(),
         why => why.to_string(),
     };
     if why.contains(server) { why } else { format!("{server}: {why}") }
@@ -21,7 +21,7 @@ pub fn reason(server: &str, why: &LostWhy) -> String {
 
 /// That nothing can be said now, in words.
 pub fn held(server: &str, why: &LostWhy) -> String {
-    format!("{server}: {why}; no other server takes messages now either, so yours wait")
+    format!("{server}: {why}. No other server is accepting messages, so yours are queued.")
 }
 
 /// The troubles with each server, while there is none.

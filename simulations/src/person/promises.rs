@@ -53,7 +53,7 @@ impl World {
             if said.direct || why.contains("in time") || why.contains("older than") {
                 return Ok(()); // nobody by that name; or it may have happened or not
             }
-            if why.contains("put you out of") {
+            if why.contains("removed you from") {
                 return Ok(()); // the history tells of the kick
             }
             return Err(format!("{:?} was refused: {why}", said.text));

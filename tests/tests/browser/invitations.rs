@@ -29,7 +29,7 @@ fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_l
     ann.looks("the dialog is closed", |screen| !screen.contains("Name your chat"));
     ann.says("/join club");
     ann.shows("▏Message club");
-    ann.says("/room invited");
+    ann.says("/room private");
     ann.shows("club ◇\n");
     ann.clicks("About club");
     ann.clicks("Invite to this room");
@@ -47,7 +47,7 @@ fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_l
     browser.open("eve", &link).shows("This invitation was revoked");
     ann.press("Escape");
     ann.says("/quiet bob");
-    bob.shows("▏you can only read in club; an op can change that\n");
+    bob.shows("▏you can only read in club; a moderator can change that\n");
 }
 
 #[test]

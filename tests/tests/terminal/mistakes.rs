@@ -53,7 +53,7 @@ fn the_jump_dialog_asks_before_it_creates_a_room() {
     ann.shows("Press Enter to join or create #galley");
     assert_eq!(rooms(&person), ["lobby"]);
     ann.press("Enter");
-    ann.shows("there was no room galley");
+    ann.shows("Created the room galley");
     assert_eq!(rooms(&person), ["galley", "lobby"]);
 }
 
@@ -67,7 +67,7 @@ fn the_jump_dialog_completes_a_room_that_the_user_has_not_joined() {
     ann.types("gal");
     ann.shows("› join #galley");
     ann.press("Enter");
-    ann.shows("Say something in galley");
+    ann.shows("Message galley");
     assert_eq!(rooms(&bob), ["galley", "lobby"]);
 }
 
@@ -77,7 +77,7 @@ fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
     let ann = opened(&cluster.person("ann"));
     ann.says("Good evening.");
     for (command, error) in
-        [("/identify", "there is no /identify"), ("/register", "first the name")]
+        [("/identify", "Unknown command /identify"), ("/register", "Type your name")]
     {
         ann.types(&format!("{command} hunter2"));
         ann.shows(&format!("▏{command} •••••••"));
@@ -112,5 +112,5 @@ fn plain_mode_deletes_a_room_only_when_the_command_is_repeated() {
     ann.shows("This deletes tea and all its messages");
     assert_eq!(rooms(&person), ["tea"]);
     ann.says("/delete tea");
-    ann.shows("tea is deleted");
+    ann.shows("Deleted tea");
 }

@@ -16,7 +16,7 @@ fn two_devices(cluster: &TestCluster, person: &Person, rooms: [&str; 2]) -> [Ter
     for device in &devices {
         device.has_news(rooms[1], "");
         device.press("M-1");
-        device.shows(&format!("Say something in {}", rooms[0]));
+        device.shows(&format!("Message {}", rooms[0]));
     }
     devices
 }
@@ -140,7 +140,7 @@ fn a_new_device_counts_what_is_new_after_all_servers_were_restarted() {
     cluster.start_all();
 
     let bob = device(&bob, &account);
-    bob.shows("Say something in galley"); // where he is called most
+    bob.shows("Message galley"); // where he is called most
     bob.has_news("lobby", "2");
     bob.has_news("work", "@1");
     bob.has_news("ann", "@1");
@@ -153,11 +153,11 @@ fn whoever_comes_to_many_new_lines_is_led_to_the_first() {
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
     says_much(&cluster.person("ann"), "work", 80);
     let bob = device(&bob, &account);
-    bob.shows("Say something in work"); // where something is new
-    bob.shows("new lines above, Alt-U goes there");
+    bob.shows("Message work"); // where something is new
+    bob.shows("unread messages above, Alt-U to jump");
     bob.press("M-u");
     bob.shows("  line 1 of many");
-    bob.hides("new lines above");
+    bob.hides("unread messages above");
 }
 
 #[test]

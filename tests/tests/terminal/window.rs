@@ -19,7 +19,7 @@ fn the_help_can_be_read_in_a_narrow_window_and_the_next_letter_is_typed() {
     ann.says("/help");
     ann.shows("/join ROOM ");
     ann.resize(40, 20);
-    ann.shows("\n /join ROOM\n   go to a room, or make one\n");
+    ann.shows("\n /join ROOM\n   join or create a room\n");
     ann.types("Hello");
     ann.shows("▏Hello");
 }
@@ -122,7 +122,7 @@ fn a_password_is_shown_as_dots_and_does_not_come_back() {
     ann.types("/register ann correct horse");
     ann.shows("▏/register ann •••••••••••••");
     ann.press("Enter");
-    ann.shows("ann is yours now");
+    ann.shows("You registered ann");
     ann.press("Up");
     ann.shows("▏Good evening.");
     assert!(!ann.screen().contains("horse"), "{}", ann.screen());

@@ -128,8 +128,8 @@ impl Person {
         out.put(&owner, |_| {
             let Owner { guesses_per_s, wrong, slowed, messages, logins, .. } = &owner;
             format!(
-                "{guesses_per_s} guesses a second at his password ({wrong} looked at, {slowed} told to wait)\n  \
-                 a message of the owner: {}\n  a login of his elsewhere: {}",
+                "{guesses_per_s} password guesses a second ({wrong} checked, {slowed} \
+                 throttled)\n  a message of the owner: {}\n  the owner's login elsewhere: {}",
                 messages.words(),
                 logins.words()
             )

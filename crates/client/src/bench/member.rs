@@ -134,7 +134,7 @@ impl Member {
                 event = self.driver.next() => self.on_event(event)?,
                 changed = start.changed() => {
                     if changed.is_err() {
-                        return Err("the measurement was given up".into());
+                        return Err("the measurement was aborted".into());
                     }
                     let at = *start.borrow();
                     if let Some(at) = at {

@@ -83,8 +83,8 @@ pub fn allow_files(clients: usize, through: Through) -> Result<(), Trouble> {
     // Over QUIC many clients share a socket.
     if through == Through::Web && allowed < clients.saturating_add(OTHER_FILES) {
         let why = format!(
-            "the system lets this process open {most} files, too few for {clients} pages; raise its hard \
-             limit (`ulimit -Hn`), or take fewer"
+            "this process can open {most} files, too few for {clients} web clients; raise its \
+             hard limit (`ulimit -Hn`), or use fewer"
         );
         return Err(Trouble::Say(why));
     }

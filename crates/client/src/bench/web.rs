@@ -43,7 +43,7 @@ pub async fn look(addrs: &[String]) -> Result<(), Trouble> {
             Err(why) => whys.push(format!("{addr}: {why}")),
         }
     }
-    Err(Trouble::Say(format!("no server lets pages in: {}", whys.join("; "))))
+    Err(Trouble::Say(format!("no server accepts web clients: {}", whys.join("; "))))
 }
 
 async fn enter(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> {
@@ -55,7 +55,7 @@ async fn enter(addr: String, from: Option<Ipv4Addr>) -> Result<Streams, String> 
 async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<Page> {
     let _turn = OPENING.acquire().await.map_err(io::Error::other)?;
     let found = lookup_host(addr).await?.find(|found| found.ip().to_canonical().is_loopback());
-    let near = || io::Error::other("only servers on this machine speak to pages in the open");
+    let near = || io::Error::other("only servers on this machine accept unencrypted web clients");
     let server = found.ok_or_else(near)?;
     let mut stream = match from {
         None => TcpStream::connect(server).await?,

@@ -158,6 +158,6 @@ pub fn seed() -> Result<u64, ConnectError> {
     let mut bytes = [0; 8];
     match SystemRandom::new().fill(&mut bytes) {
         Ok(()) => Ok(u64::from_be_bytes(bytes)),
-        Err(_) => Err(ConnectError::Network("the system gives no random numbers".into())),
+        Err(_) => Err(ConnectError::Network("the system's random number generator failed".into())),
     }
 }

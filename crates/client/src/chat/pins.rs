@@ -49,7 +49,8 @@ impl Chat {
         let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == line);
         let Some(pinned) = pinned else {
             let room = id_and_name(room).1;
-            let why = format!("{line} is not pinned in {room}; `pins {room} --json` shows what is");
+            let why =
+                format!("{line} is not pinned in {room}; `pins {room} --json` lists the pins");
             return Err(Failure::Refused(Code::Unknown, why));
         };
         self.place(room, (pinned.account, line), Place::Down).await
@@ -84,8 +85,9 @@ impl Chat {
             }
         }
         let room = id_and_name(room).1;
-        let why =
-            format!("{room} has no line {mid}; `history {room} --json` shows the mid of each");
+        let why = format!(
+            "{room} has no message {mid}; `history {room} --json` shows each message's mid"
+        );
         Err(Failure::Refused(Code::Unknown, why))
     }
 }

@@ -70,7 +70,7 @@ impl Keeper {
                 let path = file.path().display().to_string();
                 Err(match file.give_up() {
                     Ok(()) => format!("{path}: {error}"),
-                    Err(_) => format!("{path}: {error}; delete it, it is not to be used again"),
+                    Err(_) => format!("{path}: {error}; delete it, it must not be reused"),
                 })
             }
             Err(error) => Err(error.to_string()),

@@ -206,11 +206,11 @@ impl Link {
             Way::Tcp(_) => None,
         };
         match (reason, last) {
-            (Some(ConnectionError::TimedOut), _) => "nothing came from it".into(),
+            (Some(ConnectionError::TimedOut), _) => "the server stopped responding".into(),
             (Some(reason), Err(_)) => reason.to_string(),
             // Without a goodbye.
             (None, Err(FrameError::Io(error))) if error.kind() == io::ErrorKind::UnexpectedEof => {
-                "it was cut off".into()
+                "the connection was closed".into()
             }
             (None, Err(error)) => error.to_string(),
             (_, Ok(_)) => "the server ended the session".into(),

@@ -72,14 +72,18 @@ mod tests {
 
         assert_eq!(look(0, &failing(&["a:1"])), None);
         assert_eq!(look(1, &failing(&["a:1"])), None, "a fail-over may take as long");
-        assert_eq!(look(2, &failing(&["a:1"])), told("a:1: its process is gone"));
+        assert_eq!(look(2, &failing(&["a:1"])), told("a:1: its process has exited"));
         assert_eq!(look(3, &failing(&["a:1"])), None);
-        assert_eq!(look(4, &failing(&["b:1", "a:1"])), told("b:1: its process is gone"));
+        assert_eq!(look(4, &failing(&["b:1", "a:1"])), told("b:1: its process has exited"));
 
         let attached = State { server: Slot::new("s1").ok(), ..State::default() };
         assert_eq!(look(5, &attached), None);
         assert_eq!(look(6, &failing(&["a:1"])), None);
-        assert_eq!(look(8, &failing(&["a:1"])), told("a:1: its process is gone"), "another outage");
+        assert_eq!(
+            look(8, &failing(&["a:1"])),
+            told("a:1: its process has exited"),
+            "another outage"
+        );
     }
 
     #[test]

@@ -219,7 +219,7 @@ mod tests {
                 assert!(matches!(parse(&line), Said::Wrong(_)), "{line}");
             }
         }
-        let missing = "something is missing: /ban NICK [2h] [WHY]";
+        let missing = "Usage: /ban NICK [2h] [REASON]";
         assert_eq!(typed("/ban"), Said::Wrong(missing.into()));
         assert_eq!(typed("/kick"), parse("/kick"));
         let let_in = grammar::Said::LetIn("bob".into(), "tea".into());
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn of_what_a_person_types_no_word_is_dropped() {
-        let blank = |how: &str| Said::Wrong(format!("a name has no blanks in it: {how}"));
+        let blank = |how: &str| Said::Wrong(format!("Names can't contain spaces. Try {how}"));
         assert_eq!(typed("/join tea party"), blank("/join tea-party"));
         assert_eq!(typed("/nick ann lee"), blank("/nick ann-lee"));
         assert_eq!(parse("/join tea party"), Said::Join("tea".into()), "scripts rely on it");

@@ -136,7 +136,7 @@ fn draw_middle(
     match (front, &screen.connection) {
         (Some(front), _) => head::draw_front(sheet, row(area.y), screen, front, list),
         (None, ConnectionState::Connecting { .. }) => {
-            sheet.text(area.x, area.y, area.width, "Looking for a server", sheet.theme.soft);
+            sheet.text(area.x, area.y, area.width, "Connecting to a server", sheet.theme.soft);
         }
         (None, _) => {}
     }

@@ -38,8 +38,8 @@ pub fn draw_box(
     if written <= 1 && boxed.rows.iter().all(String::is_empty) {
         let hint = match front {
             Some(ActiveConversation { read_only_reason: Some(why), .. }) => why.clone(),
-            Some(front) => format!("Say something in {}", front.name),
-            None => "/join and a name brings you into a room".to_owned(),
+            Some(front) => format!("Message {}", front.name),
+            None => "Type /join ROOM to join a room".to_owned(),
         };
         sheet.text(area.x + 1, area.y, room, &hint, theme.soft);
     }
@@ -74,10 +74,10 @@ pub fn draw_help(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot, own: &Own<
 
 fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
     if own.leaving == Leaving::Asked {
-        return vec!["Ctrl-C again: leave", "any other key: stay"];
+        return vec!["Ctrl-C again: quit", "any other key: stay"];
     }
     if own.jump.is_some() {
-        return vec!["Enter go there", "Up, Down choose", "Esc back"];
+        return vec!["Enter open", "Up, Down choose", "Esc back"];
     }
     if own.sides == Sides::Away {
         return vec!["Select with the mouse", "Esc back"];
@@ -87,7 +87,7 @@ fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
         let line = front.and_then(|front| front.entries.iter().find(|line| line.id == id));
         return match line.map(|line| &line.delivery) {
             Some(DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_)) => {
-                vec!["Enter say it again", "Del take it away", "Esc back"]
+                vec!["Enter resend", "Del discard", "Esc back"]
             }
             _ => vec!["Up, Down choose", "Esc back"],
         };
@@ -103,15 +103,15 @@ fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
         keys.insert(0, "You are away: /back");
     }
     if is_back {
-        keys.extend(["End newest", "PgDn on"]);
+        keys.extend(["End newest", "PgDn down"]);
     }
     if new == New::Above && !own.knows_new {
-        keys.push("Alt-U first new");
+        keys.push("Alt-U first unread");
     }
     if has_news {
-        keys.push("Alt-A next with news");
+        keys.push("Alt-A next unread");
     }
-    keys.extend(["PgUp back", "/help"]);
+    keys.extend(["PgUp scroll", "/help"]);
     keys
 }
 

@@ -75,7 +75,7 @@ pub fn draw_front(
     let theme = sheet.theme;
     let mut notes: Vec<Row<'_>> = Vec::new();
     if front.is_private && list == List::Seen {
-        notes.push(vec![Piece::new("by invitation", theme.soft)]);
+        notes.push(vec![Piece::new("private", theme.soft)]);
     }
     if front.pins > 0 {
         let pins = count(front.pins.into(), "pin", "pins");
@@ -113,7 +113,7 @@ pub fn draw_front(
 
 /// Draws that new lines stand above those that are seen: the way to the first of them.
 pub fn draw_new_above(sheet: &mut Sheet<'_>, row: Rect) {
-    let line = rule("new lines above, Alt-U goes there", row.width);
+    let line = rule("unread messages above, Alt-U to jump", row.width);
     sheet.text(row.x, row.y, row.width, &line, sheet.theme.call);
     sheet.drawn.hits.push((row, Hit::FirstNew));
 }
@@ -125,7 +125,7 @@ pub fn trouble(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>
             if *for_ms >= PATIENCE_MS =>
         {
             let since =
-                format!("No server has answered for {}. What you say waits.", lasting(*for_ms));
+                format!("No server has answered for {}. Messages are queued.", lasting(*for_ms));
             let mut told = vec![Piece::new(since, theme.news)];
             if why.is_empty() && !screen.servers.is_empty() {
                 let names: Vec<_> =
@@ -136,7 +136,7 @@ pub fn trouble(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>
             told
         }
         ConnectionState::Closed(why) if !why.is_empty() => {
-            vec![Piece::new(format!("This session is over: {why}"), theme.call)]
+            vec![Piece::new(format!("Session ended: {why}"), theme.call)]
         }
         _ => Vec::new(),
     };

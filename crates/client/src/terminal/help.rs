@@ -67,7 +67,7 @@ impl Help {
     /// What can be typed in the conversation in front.
     pub fn commands(rank: Option<Rank>) -> Self {
         let mut told = here(rank);
-        told.push(Told { heading: "", typed: "/help keys".to_owned(), does: "what each key does" });
+        told.push(Told { heading: "", typed: "/help keys".to_owned(), does: "keyboard shortcuts" });
         Self { told, at: 0 }
     }
 

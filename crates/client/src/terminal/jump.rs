@@ -293,7 +293,7 @@ mod tests {
             Row::Known(entry) => entry.name.clone(),
             Row::Unjoined(name) => format!("unjoined #{name}"),
             Row::Room(name) => format!("join #{name}"),
-            Row::Person(name) => format!("write to @{name}"),
+            Row::Person(name) => format!("message @{name}"),
         };
         open.rows().into_iter().map(short).collect()
     }
@@ -318,7 +318,7 @@ mod tests {
     #[test]
     fn a_mark_wants_only_rooms_or_only_people() {
         assert_eq!(rows("@"), ["Radek"]);
-        assert_eq!(rows("@bo"), ["write to @bo"]);
+        assert_eq!(rows("@bo"), ["message @bo"]);
         assert_eq!(rows("#radek"), ["join #radek"]);
     }
 

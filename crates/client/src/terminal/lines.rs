@@ -345,9 +345,9 @@ impl Look<'_> {
             DeliveryState::Stored => {
                 is_due(STORED_MS).then(|| Piece::new("on one server only", soft))
             }
-            DeliveryState::Rejected(why) => Some(Piece::new(because("not said", why), call)),
+            DeliveryState::Rejected(why) => Some(Piece::new(because("not sent", why), call)),
             DeliveryState::Unconfirmed(why) => {
-                Some(Piece::new(because("perhaps not said", why), call))
+                Some(Piece::new(because("possibly not sent", why), call))
             }
             _ => None,
         }
@@ -417,11 +417,9 @@ impl Look<'_> {
         let is_first = highest.map(|line| line.id) == front.entries.first().map(|line| line.id);
         let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
         let before = match front.history {
-            HistoryState::Loading if is_first => Some("older lines are coming"),
-            HistoryState::Complete if is_first && highest.is_none() => {
-                Some("nothing was said here yet")
-            }
-            HistoryState::Complete if is_first => Some("the beginning"),
+            HistoryState::Loading if is_first => Some("loading older messages"),
+            HistoryState::Complete if is_first && highest.is_none() => Some("no messages yet"),
+            HistoryState::Complete if is_first => Some("start of conversation"),
             _ => None,
         };
         match (day, before) {

@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 /// What to do where this program can open nothing: it runs on another computer, or beside no desktop.
 const BY_TERMINAL: &str =
-    "your terminal has to open this one: hold Shift and Ctrl (on a Mac: ⌘) and click";
+    "open this link with your terminal: hold Shift and Ctrl (on a Mac: ⌘) and click";
 /// Set where one came by ssh.
 const AFAR: [&str; 2] = ["SSH_CONNECTION", "SSH_TTY"];
 /// One of them is set where there is a desktop. A Mac has none of them, and always one.

@@ -133,7 +133,7 @@ pub fn draw_jump(sheet: &mut Sheet<'_>, area: Rect, jump: &Jump) {
     let room = area.width.saturating_sub(2);
     sheet.text(area.x, area.y, 1, "▏", theme.accent);
     let (text, style) = match jump.typed.as_str() {
-        "" => ("Jump to a room or to somebody", theme.soft),
+        "" => ("Jump to a room or person", theme.soft),
         typed => (typed, Style::new()),
     };
     sheet.text(area.x + 1, area.y, room, text, style);

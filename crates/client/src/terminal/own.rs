@@ -92,7 +92,7 @@ impl Jump {
                 let prompt = if is_asking { "Press Enter to " } else { "" };
                 Found { label: format!("{prompt}join or create #{name}"), ..Found::default() }
             }
-            Row::Person(name) => Found { label: format!("write to @{name}"), ..Found::default() },
+            Row::Person(name) => Found { label: format!("message @{name}"), ..Found::default() },
         };
         let found = open.rows().into_iter().map(row).collect();
         Self { typed: open.letters().text().to_owned(), found, at: open.at() }

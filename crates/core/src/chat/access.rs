@@ -46,12 +46,12 @@ impl Footing {
     /// Who is on this footing or a better one.
     const fn words(self) -> &'static str {
         match self {
-            Self::Banned => "anybody",
-            Self::PutOut => "anybody who is not banned",
-            Self::Outside => "anybody who was not put out",
-            Self::LetIn => "whoever was let in",
+            Self::Banned => "anyone",
+            Self::PutOut => "anyone who is not banned",
+            Self::Outside => "anyone who was not removed",
+            Self::LetIn => "invited users",
             Self::Member => "members",
-            Self::Op => "the founder and ops",
+            Self::Op => "moderators",
             Self::Founder => "the founder",
         }
     }
@@ -85,37 +85,37 @@ macro_rules! deeds {
 
 deeds! {
     /// Learn that it is there.
-    Find = "know that it is there": Banned, LetIn;
+    Find = "see that it exists": Banned, LetIn;
     /// Read its history, topic and pins, and who is there.
-    Read = "read the history, the topic, the pins, and who is there": Banned, Member;
+    Read = "read the history, topic, pins and member list": Banned, Member;
     /// Become a member.
     Join = "join": PutOut, LetIn;
     /// Have it open, and be shown what happens.
-    Watch = "be shown what happens": Outside, Member;
+    Watch = "receive live updates": Outside, Member;
     /// Write in it.
-    Say = "write": Outside, Member;
+    Say = "post": Outside, Member;
     /// Set its topic.
     SetTopic = "set the topic": Outside, Member;
     /// Keep lines in sight of everybody.
     Pin = "pin messages": Op, Op;
     /// Put somebody out.
-    Kick = "kick somebody": Op, Op;
+    Kick = "kick a user": Op, Op;
     /// Put somebody out and keep him out.
-    Ban = "ban somebody": Op, Op;
+    Ban = "ban a user": Op, Op;
     /// Have somebody read only.
-    Quiet = "make somebody quiet": Op, Op;
+    Quiet = "make a user read-only": Op, Op;
     /// Let somebody in.
-    LetIn = "let somebody in": Op, Op;
+    LetIn = "add a user": Op, Op;
     /// Say how the room is.
-    SetRoom = "say who may come in, see it listed, and write": Op, Op;
+    SetRoom = "change who can join, find and post in it": Op, Op;
     /// Give it another name.
     Rename = "rename it": Op, Op;
     /// Make somebody op, or not.
-    Appoint = "make somebody op, or not": Op, Op;
+    Appoint = "add or remove moderators": Op, Op;
     /// Say how long messages are kept.
-    Keep = "say how long messages are kept": Op, Op;
+    Keep = "set message retention": Op, Op;
     /// Make somebody else the founder.
-    HandOver = "hand it over": Founder, Founder;
+    HandOver = "transfer it": Founder, Founder;
     /// Delete it.
     Delete = "delete it": Founder, Founder;
 }
@@ -126,14 +126,14 @@ pub fn tables() -> String {
         format!("| {what} | {} | {} |", open.words(), invited.words())
     });
     let writers = [
-        ("all", "everybody who may write by the table above"),
+        ("all", "everyone who can post according to the table above"),
         ("members", "members"),
-        ("registered", "whoever has registered a name, and ops"),
-        ("ops", "the founder and ops"),
+        ("registered", "registered users and moderators"),
+        ("ops", "moderators"),
     ];
     let writers = writers.map(|(writers, who)| format!("| `{writers}` | {who} |"));
-    let head = ["| who may … | in an open room | in a room by invitation |", "|---|---|---|"];
-    let next = ["", "| `--writers` | who may write |", "|---|---|"];
+    let head = ["| who can … | in a public room | in a private room |", "|---|---|---|"];
+    let next = ["", "| `--writers` | who can post |", "|---|---|"];
     let lines = head.into_iter().map(String::from).chain(deeds);
     lines.chain(next.map(String::from)).chain(writers).collect::<Vec<_>>().join("\n")
 }
@@ -213,7 +213,7 @@ pub(crate) fn out_of(
             0 => Left::ForGood,
             until_ms => Left::Ms(until_ms.saturating_sub(now_ms)),
         };
-        let by = rooms.nick(ban.by).unwrap_or_else(|| "an op".into());
+        let by = rooms.nick(ban.by).unwrap_or_else(|| "a moderator".into());
         return Some(Out { by, reason: ban.reason, ban: Some(left) });
     }
     match rooms.membership(room, account) {

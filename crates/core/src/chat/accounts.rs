@@ -29,7 +29,7 @@ pub(super) const USED: u128 = 3;
 pub(super) const DEVICES_MAX: usize = 1000;
 /// Why there is no other device of a name.
 pub(super) const DEVICES_GONE: &str =
-    "too many devices of that name were taken back; give this one another name";
+    "too many devices with that name were logged out; choose another device name";
 
 /// What is known of a guest's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -148,13 +148,13 @@ impl Rooms {
         if given.password != password.event {
             // Another server knows a newer one than this.
             let is_newer = given.set_at > password.set_at;
-            let why = "the password of this account was changed; log in with the new one";
+            let why = "this account's password was changed; log in with the new one";
             return if is_newer { Ok(()) } else { Err(why) };
         }
         let device = self.device(account, given.device).map(|(_, device)| device);
         let is_out = device.is_some_and(|device| device.access == Access::TakenBack);
         if is_out && !bug!(DeviceStays) {
-            return Err("this device was taken back; log in with the password");
+            return Err("this device was taken back (logged out); log in with the password");
         }
         Ok(())
     }
@@ -175,7 +175,7 @@ mod tests {
     use crate::types::time::Key;
 
     const ANN: AccountId = AccountId::new(1);
-    const OLD: &str = "the password of this account was changed; log in with the new one";
+    const OLD: &str = "this account's password was changed; log in with the new one";
 
     fn keep(rooms: &mut Rooms, what: (u16, u128), merge: Merge, value: &impl Serialize, at: u64) {
         let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
@@ -230,7 +230,7 @@ mod tests {
         set_device(&mut rooms, laptop, 1, Access::Open, 11);
         assert_eq!(rooms.devices(ANN).len(), 1);
         set_device(&mut rooms, laptop, 1, Access::TakenBack, 12);
-        let why = "this device was taken back; log in with the password";
+        let why = "this device was taken back (logged out); log in with the password";
         assert_eq!(
             (rooms.takes(ANN, Some(&given(1, 10))), rooms.devices(ANN).len()),
             (Err(why), 0)

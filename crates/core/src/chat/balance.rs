@@ -197,8 +197,7 @@ impl Chat {
         let targets = match self.balance.look(now.time, mine, &links) {
             Step::Rest | Step::Done(0) => return,
             Step::Done(asked) => {
-                let what =
-                    format!("the servers' clients are even again: {asked} were asked to move");
+                let what = format!("client load is balanced again: {asked} were asked to move");
                 return node.log(Severity::Info, what);
             }
             Step::Ask(targets) => targets,
@@ -209,8 +208,7 @@ impl Chat {
         if first && !idle.is_empty() {
             let clients = mine.clients;
             let what = format!(
-                "clearly more clients are attached here ({clients}) than elsewhere: some are asked \
-                 to move, a few each second"
+                "this server has far more clients ({clients}) than the others: asking a few per second to move"
             );
             node.log(Severity::Info, what);
         }

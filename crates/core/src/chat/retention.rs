@@ -198,7 +198,7 @@ impl Chat {
                 }
             }
             Rows::Failed(why) => {
-                node.log(Severity::Error, format!("could not check what {room} keeps: {why}"));
+                node.log(Severity::Error, format!("could not apply retention in {room}: {why}"));
             }
             _ => {}
         }

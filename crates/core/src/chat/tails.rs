@@ -290,7 +290,7 @@ impl Chat {
             }
             // Whoever waits for the room is told it all the same, with what comes from now on.
             Rows::Failed(why) => {
-                let what = format!("could not read the last lines of {room}: {why}");
+                let what = format!("could not read the latest messages of {room}: {why}");
                 node.log(Severity::Error, what);
                 Tail::default()
             }

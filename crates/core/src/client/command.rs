@@ -71,7 +71,7 @@ impl Client {
         if !unknown.is_empty() {
             let server = &session.server;
             let why =
-                format!("{server} does not know that yet: it runs an older version; upgrade it");
+                format!("{server} does not support that: it runs an older version; upgrade it");
             for (ticket, doubtful) in unknown {
                 let failure = Failure::refused(Code::Unknown, why.clone(), doubtful);
                 self.fail(ticket, failure, Some(Why::UnknownRequest));

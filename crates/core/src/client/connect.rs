@@ -119,8 +119,8 @@ impl Client {
         }
         self.outputs.push_back(Output::Hangup(conn));
         let why = format!(
-            "none of the servers given proves to be of this cluster ({why}); the URL or the folder \
-             is of another cluster: take the one that this cluster's `up` printed"
+            "none of the given servers belongs to this cluster ({why}); the URL or folder is for \
+             another cluster: use the one that this cluster's `up` printed"
         );
         self.end(Some(Failure::Refused(Code::Invalid, why)));
     }
@@ -231,7 +231,7 @@ impl Client {
         let is_anothers = left.and_then(Journal::account).is_some_and(|of| of != account);
         if is_anothers {
             self.outputs.push_back(Output::Hangup(conn));
-            let why = "the messages left from last time are another account's".to_owned();
+            let why = "the unsent messages from last time belong to another account".to_owned();
             self.end(Some(Failure::Refused(Code::Conflict, why)));
         }
         is_anothers

@@ -222,11 +222,11 @@ impl std::fmt::Display for LostWhy {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Closed(why) => write!(f, "connection lost: {why}"),
-            Self::Silent => f.write_str("it does not answer"),
-            Self::Dead => f.write_str("its process is gone"),
+            Self::Silent => f.write_str("not responding"),
+            Self::Dead => f.write_str("its process has exited"),
             Self::Unable(_, reason) => f.write_str(reason),
-            Self::Leaving => f.write_str("it is stopping"),
-            Self::Looking => f.write_str("it takes no messages"),
+            Self::Leaving => f.write_str("shutting down"),
+            Self::Looking => f.write_str("not accepting messages"),
         }
     }
 }
@@ -271,10 +271,10 @@ impl std::fmt::Display for Failure {
         match self {
             Self::Refused(_, reason) => f.write_str(reason),
             Self::Unsure(_, reason) => {
-                write!(f, "{reason} (an earlier server may have taken it all the same)")
+                write!(f, "{reason} (an earlier server may still have accepted it)")
             }
             Self::TimedOut => f.write_str("no server answered in time"),
-            Self::Ended => f.write_str("the session ended before the answer came"),
+            Self::Ended => f.write_str("the session ended before the response arrived"),
         }
     }
 }

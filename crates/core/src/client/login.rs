@@ -55,14 +55,18 @@ impl Client {
     fn authenticate<F: Feature>(&mut self, now: Time, feature: &F) -> Result<(), Failure> {
         let refused = |code, why: &str| Err(Failure::Refused(code, why.into()));
         if self.outbox.len() > 0 && !self.waits_for_login() {
-            return refused(Code::Busy, "your last message is not safe yet; try again in a moment");
+            return refused(
+                Code::Busy,
+                "your last message has not been replicated yet; try again in a moment",
+            );
         }
         let conn = match &self.phase {
             Phase::Ended => return Err(Failure::Ended),
             Phase::Attached(session) if session.minor < FEATURES_SINCE => {
                 let server = &session.server;
-                let why =
-                    format!("{server} knows no passwords: it runs an older version; upgrade it");
+                let why = format!(
+                    "{server} does not support passwords: it runs an older version; upgrade it"
+                );
                 return refused(Code::Unknown, &why);
             }
             Phase::Attached(session) => Some(session.conn),

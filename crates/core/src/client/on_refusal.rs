@@ -160,7 +160,7 @@ impl Client {
         } else if self.rereads.expects(request) {
             let what = self.rereads.give_up(request);
             self.emit(ClientEvent::Notice(format!(
-                "some lines of {what} could not be read again: {reason}"
+                "some messages in {what} could not be reloaded: {reason}"
             )));
             self.thaw();
         } else {
@@ -201,8 +201,7 @@ impl Client {
         let Phase::Attached(session) = &mut self.phase else { return };
         if !std::mem::replace(&mut session.warned, true) {
             self.emit(ClientEvent::Notice(format!(
-                "a message of yours cannot be sent again ({reason}): it may only be on the disk of the server \
-                 that stored it"
+                "one of your messages can't be resent ({reason}): it may exist only on the server that stored it"
             )));
         }
     }

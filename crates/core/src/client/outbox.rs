@@ -191,7 +191,7 @@ impl Outbox {
         wanted: Level,
     ) -> Result<(), Failure> {
         if self.drafts.len() >= DRAFTS_MAX {
-            let reason = "too many messages wait to be sent; wait for their answers".into();
+            let reason = "too many unsent messages; wait until they are acknowledged".into();
             return Err(Failure::Refused(Code::Busy, reason));
         }
         self.last_nth += 1;

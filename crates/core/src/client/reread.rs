@@ -149,7 +149,7 @@ impl Client {
         lines.sort_by_key(Line::key);
         if cut {
             self.emit(ClientEvent::Notice(
-                "you missed more lines than are shown here: see the history".into(),
+                "you missed more messages than are shown here: see the history".into(),
             ));
         }
         for line in lines {

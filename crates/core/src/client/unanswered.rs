@@ -78,7 +78,7 @@ impl Asks {
         deadline: Time,
     ) -> Result<(), Failure> {
         if self.open.len() >= ASKS_MAX {
-            let reason = "too many requests wait for their answers".into();
+            let reason = "too many pending requests".into();
             return Err(Failure::Refused(Code::Busy, reason));
         }
         self.insert(request, Some(ticket), wish, Some(deadline));

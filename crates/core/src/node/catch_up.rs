@@ -101,7 +101,7 @@ impl Node {
         };
         if self.links.is_empty() {
             let Some(UnderWay { events, .. }) = self.catch_up.under_way.take() else { return };
-            let what = format!("no server is linked to catch up from; {events} events so far");
+            let what = format!("no server is connected to catch up from; {events} events so far");
             self.log(Severity::Info, what);
         } else if !is_starting && lag <= far.min(NEAR_EVENTS) {
             let what = format!("caught up: {}", under_way.so_far(now.time, lag));

@@ -264,7 +264,7 @@ impl Node {
     pub(crate) fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
         if std::mem::take(&mut self.refusing) {
-            self.log(Severity::Info, "the disk takes writes again".into());
+            self.log(Severity::Info, "the disk accepts writes again".into());
         }
         Some(batch)
     }
@@ -272,7 +272,7 @@ impl Node {
     /// The disk refuses writes until further notice; tells whether that is news.
     pub(crate) fn persist_failed(&mut self, why: &str) -> bool {
         let what =
-            format!("the disk refused a write: {why}; no writes are taken until it takes them");
+            format!("the disk refused a write: {why}; writes are rejected until it recovers");
         self.log(Severity::Error, what);
         !std::mem::replace(&mut self.refusing, true)
     }
@@ -281,13 +281,12 @@ impl Node {
     pub(crate) fn room(&mut self, room: Result<(), String>) -> bool {
         match (std::mem::replace(&mut self.has_room, room.is_ok()), room) {
             (true, Err(why)) => {
-                let what = "no writes of clients are taken until there is room (reading and \
-                            replicating go on)";
+                let what = "client writes are rejected until there is free space (reads and replication continue)";
                 self.log(Severity::Error, format!("{why}; {what}"));
                 true
             }
             (false, Ok(())) => {
-                self.log(Severity::Info, "the disk has room again: writes are taken".into());
+                self.log(Severity::Info, "the disk has free space again: accepting writes".into());
                 false
             }
             (true, Ok(())) | (false, Err(_)) => false,
@@ -485,23 +484,23 @@ impl Node {
         match fence {
             Fence::Off => {
                 // Stamps that it gave while it was ahead stay ahead: the next run begins without them.
-                let what = "this server's clock is off: it takes no writes until it is mended (it \
-                            goes on reading and replicating). If it was ahead and has been set right, \
-                            restart the server.";
+                let what = "this server's clock is off: it rejects writes until the clock is \
+                            fixed (reads and replication continue). If it was ahead and has been \
+                            corrected, restart the server.";
                 self.log(Severity::Error, what.into());
             }
             Fence::Doubtful => {
                 let what = "by this server's clock its certificate is not valid, and it reaches \
-                            too few servers to check the clock: it takes no writes. Mend the clock \
-                            if it is wrong, else renew the certificate.";
+                            too few servers to check the clock: it rejects writes. Fix the clock \
+                            if it is wrong; otherwise renew the certificate.";
                 self.log(Severity::Error, what.into());
             }
             Fence::Open if self.logged_behind => {
-                let what = "the servers agree on the cluster time: writes are taken";
+                let what = "the servers agree on the cluster time: accepting writes";
                 self.log(Severity::Info, what.into());
             }
             Fence::Open => {
-                self.log(Severity::Info, "the clock is right again: writes are taken".into());
+                self.log(Severity::Info, "the clock is correct again: accepting writes".into());
             }
         }
     }
@@ -526,7 +525,10 @@ impl Node {
         self.broadcast.assert_invariants();
         self.settling.assert_invariants();
         let admitted = |peer: &Peer| self.version.admits(peer).is_ok();
-        assert!(self.links.values().all(admitted), "a link to a server that is too old ends");
+        assert!(
+            self.links.values().all(admitted),
+            "closing the link to a server whose version is too old"
+        );
         assert!(self.out.is_empty(), "the driver drains the outputs");
     }
 }

@@ -35,8 +35,8 @@ impl Version {
 
     /// What to do if this server itself is too old.
     pub(super) fn advice(&self) -> Option<Output> {
-        let what = "this server runs an older version of chatty-server than this cluster needs: it keeps and \
-                    passes on what it does not know, without obeying it; upgrade it";
+        let what = "this server runs an older version of chatty-server than this cluster needs: \
+                    it stores and forwards unknown events without applying them; upgrade it";
         self.is_behind.then(|| Output::Log(Severity::Error, what.into()))
     }
 

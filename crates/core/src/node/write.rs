@@ -42,8 +42,8 @@ impl Node {
     /// Why no writes are taken from clients, if it is the disk's fault: for them, the log says more.
     pub(crate) fn refuses_writes(&self) -> Option<&'static str> {
         match (self.has_room, self.refusing) {
-            (false, _) => Some("this server's disk is full, it takes no writes"),
-            (true, true) => Some("this server's disk fails, it takes no writes"),
+            (false, _) => Some("this server's disk is full, so it is not accepting writes"),
+            (true, true) => Some("this server's disk is failing, so it is not accepting writes"),
             (true, false) => None,
         }
     }
@@ -125,7 +125,7 @@ impl Node {
     ) -> Result<Key, String> {
         if bytes.len() > BODY_BYTES_MAX {
             let long = bytes.len();
-            return Err(format!("it takes {long} bytes in all; at most {BODY_BYTES_MAX} fit"));
+            return Err(format!("it is {long} bytes long in total; the limit is {BODY_BYTES_MAX}"));
         }
         if kind == Change::KIND {
             self.use_change(now, &bytes);

@@ -120,7 +120,7 @@ fn log_piece<V: View>(
     for entry in &entries {
         if !walk.pass(entry) && !bug!(BlindScrub) {
             let seq = walk.next;
-            piece.damage = Some(format!("event {seq} of log {log} is not what was written"));
+            piece.damage = Some(format!("event {seq} of log {log} is corrupt"));
             return Ok(piece);
         }
         piece.events += 1;
@@ -153,7 +153,7 @@ fn room_piece<V: View>(view: &V, at: RoomAt, rooms: &[RoomId]) -> Result<Piece, 
         }
         let entries = view.events(key.event().log, key.seq, key.seq, 1)?;
         let Some(entry) = entries.first().filter(|entry| entry.event.key(key.origin) == key) else {
-            piece.damage = Some(format!("room {room} has no event for its line {key}"));
+            piece.damage = Some(format!("room {room} has no event for its timeline entry {key}"));
             return Ok(piece);
         };
         found.add(line_hash(key, &entry.event));
@@ -167,7 +167,7 @@ fn room_piece<V: View>(view: &V, at: RoomAt, rooms: &[RoomId]) -> Result<Piece, 
     let sum = view.sum(room)?;
     if sum != found && !bug!(BlindScrub) {
         let why = format!(
-            "room {room} has {} lines, its sum says {}; or one of them is another",
+            "room {room} has {} timeline entries, but its summary says {}; or one of them differs",
             found.messages, sum.messages
         );
         piece.miscount = Some(Miscount { room, last: after, why });

@@ -32,7 +32,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
     let units: Vec<u16> = units.iter().map(|bytes| unit(*bytes)).collect();
     match String::from_utf16(&units) {
         Ok(text) if rest.is_empty() => Ok(text),
-        _ => Err("it begins as UTF-16 and does not go on so; save the file in UTF-8".to_owned()),
+        _ => Err("it starts as UTF-16 but is not valid UTF-16; save the file in UTF-8".to_owned()),
     }
 }
 

@@ -282,7 +282,7 @@ pub struct Slot(String);
 impl TryFrom<String> for Slot {
     type Error = String;
     fn try_from(name: String) -> Result<Self, String> {
-        Self::new(name).map_err(|name| format!("{name:?} is no name of a server"))
+        Self::new(name).map_err(|name| format!("{name:?} is not a valid server name"))
     }
 }
 

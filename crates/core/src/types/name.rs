@@ -51,8 +51,8 @@ pub fn check_direction(name: &str) -> Result<(), String> {
         && last.is_some_and(|c| is_letter(c) || c.is_numeric());
     if is_mixed || !is_framed || has_both_digits {
         return Err(format!(
-            "{name:?} reads in two directions; a name that is written from right to left begins with a \
-             letter, ends with one or a digit, and has no letters of other scripts, nor two kinds of digits"
+            "{name:?} mixes text directions; a right-to-left name must start with a letter, end \
+             with a letter or digit, and not mix scripts or kinds of digits"
         ));
     }
     Ok(())

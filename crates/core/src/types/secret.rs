@@ -69,10 +69,10 @@ impl Secret {
     /// What is wrong with it and what to do.
     pub fn check_new(&self) -> Result<(), String> {
         if super::password::normalize(self).0.chars().count() < PASSWORD_CHARS_MIN {
-            return Err(format!("a password has at least {PASSWORD_CHARS_MIN} characters"));
+            return Err(format!("a password must have at least {PASSWORD_CHARS_MIN} characters"));
         }
         if self.0.len() > PASSWORD_BYTES_MAX {
-            return Err(format!("a password has at most {PASSWORD_BYTES_MAX} bytes"));
+            return Err(format!("a password can have at most {PASSWORD_BYTES_MAX} bytes"));
         }
         Ok(())
     }

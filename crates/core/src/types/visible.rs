@@ -74,6 +74,6 @@ mod tests {
     #[test]
     fn a_person_given_for_a_room_is_told_so() {
         let why = check_room("@dana").unwrap_err();
-        assert!(why.contains("\"@dana\" is a person and no room"), "{why}");
+        assert!(why.contains("\"@dana\" is a user, not a room"), "{why}");
     }
 }

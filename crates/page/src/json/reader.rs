@@ -18,7 +18,7 @@ pub(crate) struct Unread;
 
 impl fmt::Display for Unread {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("that is nothing that a page says")
+        f.write_str("invalid request from the web app")
     }
 }
 

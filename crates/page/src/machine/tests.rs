@@ -358,5 +358,5 @@ fn why_there_is_no_server_is_said_in_the_words_of_a_page() {
     let mut page = Page { silent: vec![S1], ..Page::default() }.open();
     page.pass(150.0);
     let why = &page.screen()["connection"]["connecting"]["errors"];
-    assert_eq!(*why, serde_json::json!([format!("{S1}: it does not answer")]));
+    assert_eq!(*why, serde_json::json!([format!("{S1}: not responding")]));
 }

@@ -27,7 +27,9 @@ impl View {
         };
         match conv.filter(|conv| self.conversations.contains_key(conv)) {
             Some(conv) => self.go_to(conv),
-            None => self.tell_front(EntryKind::Error, format!("{to} is not in your list")),
+            None => {
+                self.tell_front(EntryKind::Error, format!("{to} is not in your conversation list."))
+            }
         }
     }
 
@@ -36,8 +38,7 @@ impl View {
         match front {
             ConversationId::Person(_) => self.leave(front),
             ConversationId::Room(_) => {
-                let text = "/q closes a conversation with one person; /leave leaves this room for good, \
-                            /quit ends chatty";
+                let text = "/q closes a direct message. Use /leave to leave this room, or /quit to exit chatty.";
                 self.tell(front, EntryKind::Info, text.into());
             }
         }
@@ -49,7 +50,11 @@ impl View {
             conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
                 self.let_in(front, room, nick);
             }
-            _ => self.tell(front, EntryKind::Error, format!("{name} is not in your list")),
+            _ => self.tell(
+                front,
+                EntryKind::Error,
+                format!("{name} is not in your conversation list."),
+            ),
         }
     }
 
@@ -59,11 +64,13 @@ impl View {
         let conv = self.room_called(name);
         let why = match self.conversations.contains_key(&conv) {
             true => self.silence(conv),
-            false => Some(format!("{name} is not in your list; /join {name} first")),
+            false => {
+                Some(format!("{name} is not in your conversation list. Use /join {name} first."))
+            }
         };
         if let Some(why) = why {
             self.set_draft(draft.to_owned());
-            return self.tell_front(EntryKind::Error, format!("{why}. That was not sent."));
+            return self.tell_front(EntryKind::Error, format!("{why}. Your message was not sent."));
         }
         self.go_to(conv);
         if !self.say(conv, &text) {

@@ -31,12 +31,12 @@ impl View {
         };
         let text = match (switch, conv) {
             (Switch::On, ConversationId::Room(_)) => {
-                format!("{name} is muted on all your devices: only your name calls you there")
+                format!("Muted {name} on all your devices. Only mentions of your name notify you.")
             }
             (Switch::On, ConversationId::Person(_)) => {
-                format!("{name} is muted on all your devices: what he writes calls you no more")
+                format!("Muted {name} on all your devices. Their messages no longer notify you.")
             }
-            (Switch::Off, _) => format!("{name} is not muted any more"),
+            (Switch::Off, _) => format!("Unmuted {name}."),
         };
         let others = self.conversations.iter().filter(|(other, _)| **other != conv);
         let muted = others.filter(|(other, _)| self.is_muted(**other));
@@ -53,9 +53,12 @@ impl View {
     pub(crate) fn ignore(&mut self, conv: ConversationId, person: &Participant, switch: Switch) {
         let text = match switch {
             Switch::On => {
-                format!("you see nothing of {} any more; /unignore ends that", person.nick)
+                format!(
+                    "Blocked {}. Their messages are hidden until you /unignore them.",
+                    person.nick
+                )
             }
-            Switch::Off => format!("you see again what {} says", person.nick),
+            Switch::Off => format!("Unblocked {}.", person.nick),
         };
         self.set(conv, Setting::Ignored(person.account), switch, text);
     }
@@ -84,8 +87,11 @@ impl View {
             names.push(format!("and {more} more"));
         }
         let text = match names.as_slice() {
-            [] => "you ignore nobody; /ignore NICK begins that".to_owned(),
-            names => format!("you see nothing of {}; /unignore NICK ends that", names.join(", ")),
+            [] => "You haven't blocked anyone. Use /ignore NICK to block someone.".to_owned(),
+            names => format!(
+                "Blocked users: {}. Use /unignore NICK to unblock someone.",
+                names.join(", ")
+            ),
         };
         self.tell(conv, EntryKind::Info, text);
     }
@@ -105,16 +111,16 @@ impl View {
     pub(super) fn tell_words(&mut self, conv: ConversationId) {
         let words: Vec<&str> = self.words().collect();
         let text = match words.as_slice() {
-            [] => "no word calls you but your name; /highlight WORD adds one".to_owned(),
-            words => format!("these words call you: {}", words.join(", ")),
+            [] => "You have no highlight words. Add one with /highlight WORD.".to_owned(),
+            words => format!("Your highlight words: {}", words.join(", ")),
         };
         self.tell(conv, EntryKind::Info, text);
     }
 
     pub(super) fn highlight(&mut self, conv: ConversationId, word: String, switch: Switch) {
         let text = match switch {
-            Switch::On => format!("{word:?} calls you now, on all your devices"),
-            Switch::Off => format!("{word:?} calls you no more"),
+            Switch::On => format!("{word:?} now notifies you on all your devices."),
+            Switch::Off => format!("{word:?} no longer notifies you."),
         };
         self.set(conv, Setting::Word(word), switch, text);
     }

@@ -81,7 +81,7 @@ fn office(typed: &str) -> Result<Rank, String> {
         "owner" => Ok(Rank::Founder),
         "inviter" => Ok(Rank::Op),
         "member" => Ok(Rank::Member),
-        _ => Err("he can be inviter, owner or member: /appoint NICK as inviter".into()),
+        _ => Err("The role must be inviter, owner or member: /appoint NICK as inviter".into()),
     }
 }
 
@@ -123,13 +123,17 @@ impl View {
             (Errand::Whois(_), Some(person)) => self.tell_whois(conv, person),
             (Errand::Restore(_), Some(Participant { account, nick, .. })) => {
                 let suspend = Suspend { account, term: Term::Over, reason: String::new() };
-                self.ask_feature(conv, Asked::Done(format!("{nick} may come again")), &suspend);
+                self.ask_feature(
+                    conv,
+                    Asked::Done(format!("{nick} is no longer suspended.")),
+                    &suspend,
+                );
             }
             (Errand::ResetPassword(_), Some(Participant { account, nick, .. })) => {
                 self.ask_feature(conv, Asked::ResetLink(nick), &MakeResetLink { account });
             }
             (Errand::Free(_), Some(Participant { account, nick, .. })) => {
-                let text = format!("anybody can be called {nick} now");
+                let text = format!("The name {nick} is available again.");
                 self.ask_feature(conv, Asked::Done(text), &FreeName { account });
             }
             (Errand::Appoint(_, None), Some(person)) => match conv {
@@ -164,10 +168,11 @@ impl View {
     fn tell_devices(&mut self, conv: ConversationId) {
         let (devices, now_ms) = (&self.affairs.devices, self.clock_ms());
         let mut text = if devices.is_empty() {
-            "your account is on this device alone; /register NAME PASS keeps it".to_owned()
+            "Your account exists only on this device. Use /register NAME PASS to keep it."
+                .to_owned()
         } else {
             let all = listed(devices.iter().map(|device| line(device, now_ms)), devices.len());
-            format!("you are logged in on:\n{all}\n/logout DEVICE ends that on one of them")
+            format!("You are logged in on:\n{all}\nUse /logout DEVICE to log one out.")
         };
         for reset in &self.affairs.resets {
             let (at, by) = (utc_minute(reset.at_ms), &reset.by);
@@ -180,7 +185,7 @@ impl View {
     fn log_out(&mut self, conv: ConversationId, typed: &str) {
         match self.device_called(typed) {
             Some((device, name)) => {
-                let text = format!("{name} needs the password now");
+                let text = format!("Logged out {name}.");
                 self.ask_feature(conv, Asked::Done(text), &TakeBack { device });
             }
             None => self.tell_devices(conv),
@@ -203,22 +208,27 @@ impl View {
     /// Another password, a step at a time: each may have blanks in it, so two do not fit on a line.
     fn type_password(&mut self, conv: ConversationId, typed: Option<Secret>) {
         let (next, text) = match (std::mem::take(&mut self.affairs.begun), typed) {
-            (_, None) => {
-                (Begun::Nothing, "first the password you have; it shows as dots".to_owned())
-            }
-            (Begun::Nothing, Some(old)) => (Begun::Old(old), "and now a new one".to_owned()),
+            (_, None) => (
+                Begun::Nothing,
+                "Enter your current password. It is hidden as you type.".to_owned(),
+            ),
+            (Begun::Nothing, Some(old)) => (Begun::Old(old), "Enter a new password.".to_owned()),
             (Begun::Old(old), Some(new)) => match new.check_new() {
-                Ok(()) => (Begun::New { old, new }, "the new one once more".to_owned()),
+                Ok(()) => (Begun::New { old, new }, "Enter the new password again.".to_owned()),
                 Err(why) => (Begun::Old(old), why),
             },
             (Begun::New { old, new }, Some(again)) if new == again => {
-                let text = "you have another password; all other devices need it now";
+                let text = "Password changed. Your other devices must log in again.";
                 let change = ChangePassword { old, new };
                 return self.ask_feature(conv, Asked::Renewed(text.to_owned()), &change);
             }
             (Begun::New { .. }, Some(_)) => {
-                let text = "these are two different passwords, and nothing was changed";
-                return self.tell(conv, EntryKind::Error, format!("{text}; /password begins anew"));
+                let text = "The passwords don't match, so nothing was changed";
+                return self.tell(
+                    conv,
+                    EntryKind::Error,
+                    format!("{text}. Type /password to try again."),
+                );
             }
         };
         self.affairs.begun = next;
@@ -232,7 +242,7 @@ impl View {
 
 fn line(device: &DeviceSummary, now_ms: u64) -> String {
     let since = match (device.is_current, now_ms.saturating_sub(device.since_ms) / DAY_MS) {
-        (true, _) => "this one".to_owned(),
+        (true, _) => "this device".to_owned(),
         (false, 0) => "since today".to_owned(),
         (false, 1) => "for a day".to_owned(),
         (false, days) => format!("for {days} days"),

@@ -53,7 +53,7 @@ impl View {
         match (care, found, last) {
             (Care::Appoint(person, _), Some(room), _) => self.appoint(conv, room, &person),
             (Care::Delete(name), Some(room), _) => {
-                let text = format!("{name} is deleted, with all that was said there");
+                let text = format!("Deleted {name} and all its messages.");
                 self.ask_feature(conv, Asked::Done(text), &DeleteRoom { room });
             }
             (care, _, Some(last)) if count.saturating_sub(behind) >= TOLD_MAX => {
@@ -68,7 +68,7 @@ impl View {
     }
 
     pub(crate) fn appoint(&mut self, conv: ConversationId, room: RoomId, person: &Participant) {
-        let text = format!("{} is op there now", person.nick);
+        let text = format!("{} is now a moderator of that room.", person.nick);
         let appoint = Appoint { room, account: person.account, rank: Rank::Op };
         self.ask_feature(conv, Asked::Done(text), &appoint);
     }
@@ -80,19 +80,19 @@ impl View {
         let mut text = listed(rooms.iter().map(|place| line(place)), rooms.len());
         if rooms.first().is_some_and(|place| place.moderators == 0) {
             text.push_str(
-                "\n/appoint NICK ROOM has a member look after it, /delete ROOM takes it away",
+                "\n/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room.",
             );
         }
-        self.tell(conv, EntryKind::Info, format!("all rooms of the cluster:\n{text}"));
+        self.tell(conv, EntryKind::Info, format!("All rooms in the cluster:\n{text}"));
     }
 }
 
 fn line(RoomSummary { name, members, moderators, .. }: &RoomSummary) -> String {
     let members = match members {
-        0 => return format!("  {name}, nobody is in it"),
+        0 => return format!("  {name}, no members"),
         1 => "1 member".to_owned(),
         _ => format!("{members} members"),
     };
-    let ops = if *moderators == 0 { ", nobody looks after it" } else { "" };
+    let ops = if *moderators == 0 { ", no moderator" } else { "" };
     format!("  {name}, {members}{ops}")
 }

@@ -163,7 +163,7 @@ fn a_password_is_found_behind_every_word_that_takes_one() {
         assert_eq!(password_at(line).map(|at| &line[..at]), Some(shown));
         assert!(matches!(parse(line), Said::Errand(Errand::Password(_)) | Said::Wrong(_)));
     }
-    let told = "there is no /nickserv: /login NAME PASS brings you to your account.";
+    let told = "Unknown command /nickserv. Use /login NAME PASS to log in.";
     assert_eq!(wrong("/msg nickserv identify correct"), told);
     assert_eq!(wrong("/nickserv identify correct"), told);
     assert_eq!(["/password", "/msg ns hello", "/logout laptop"].map(password_at), [None; 3]);
@@ -242,25 +242,32 @@ fn what_is_not_understood_is_answered_with_the_way_out() {
     for (line, why) in [
         (
             "/joni tea",
-            "there is no /joni; did you mean /join? To say it, begin with two slashes: //joni",
+            "Unknown command /joni. Did you mean /join? To send it as a message, start with two slashes: //joni",
         ),
-        ("/xyzzy", "there is no /xyzzy; see /help. To say it, begin with two slashes: //xyzzy"),
+        (
+            "/xyzzy",
+            "Unknown command /xyzzy. See /help. To send it as a message, start with two slashes: //xyzzy",
+        ),
         (
             "/server irc.example.org",
-            "there is no /server: chatty finds a living server by itself; /status shows them. \
-             To say it, begin with two slashes: //server",
+            "Unknown command /server. chatty connects to an available server automatically. \
+             /status lists the servers. To send it as a message, start with two slashes: //server",
         ),
         (
             "/lastlog soup",
-            "there is no /lastlog: PgUp looks back, and `chatty history ROOM` prints a room to be \
-             searched. To say it, begin with two slashes: //lastlog",
+            "Unknown command /lastlog. PgUp scrolls back, and `chatty history ROOM` prints a \
+             room's messages for searching. To send it as a message, start with two slashes: \
+             //lastlog",
         ),
-        ("/kick", "something is missing: /kick NICK [WHY]"),
-        ("/deop @", "something is missing: /deop NICK"),
-        ("/leave #", "something is missing: /leave [ROOM]"),
-        ("/whois #tea", "#tea is a room and no person: /whois NICK"),
-        ("/join tea time", "a name has no blanks in it: /join tea-time"),
-        ("/appoint bob as king", "he can be inviter, owner or member: /appoint NICK as inviter"),
+        ("/kick", "Usage: /kick NICK [REASON]"),
+        ("/deop @", "Usage: /deop NICK"),
+        ("/leave #", "Usage: /leave [ROOM]"),
+        ("/whois #tea", "#tea is a room, not a user. Usage: /whois NICK"),
+        ("/join tea time", "Names can't contain spaces. Try /join tea-time"),
+        (
+            "/appoint bob as king",
+            "The role must be inviter, owner or member: /appoint NICK as inviter",
+        ),
     ] {
         assert_eq!(wrong(line), why);
     }
@@ -281,12 +288,12 @@ fn every_word_of_the_table_means_its_command() {
 #[test]
 fn what_somebody_may_not_do_in_a_room_is_not_offered() {
     let offered = |rank| {
-        let of_rooms = ["/topic", "/pin", "/ban", "/rename", "/handover", "/delete"];
+        let of_rooms = ["/topic", "/pin", "/ban", "/rename", "/transfer", "/delete"];
         commands(rank).filter(|word| of_rooms.contains(word)).collect::<Vec<_>>()
     };
     assert_eq!(offered(Rank::Member), ["/topic"]);
     assert_eq!(offered(Rank::Op), ["/topic", "/pin", "/ban", "/rename"]);
-    let all = ["/topic", "/pin", "/ban", "/handover", "/rename", "/delete"];
+    let all = ["/topic", "/pin", "/ban", "/transfer", "/rename", "/delete"];
     assert_eq!(offered(Rank::Founder), all);
 }
 

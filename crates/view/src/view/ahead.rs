@@ -130,7 +130,7 @@ impl View {
         let half = self.draft().to_owned();
         if !half.is_empty() && password_at(&more).is_some() {
             // Behind other text the password would be said.
-            self.tell_front(EntryKind::Info, format!("this was half said here: {half}"));
+            self.tell_front(EntryKind::Info, format!("Unfinished draft: {half}"));
             return self.set_draft(more);
         }
         self.set_draft(joined(half, more));
@@ -151,7 +151,7 @@ impl View {
             }
             // He went elsewhere, and typed nothing ahead.
             (None, Some(text)) => {
-                self.tell_front(EntryKind::Error, format!("this was not sent: {text}"));
+                self.tell_front(EntryKind::Error, format!("Not sent: {text}"));
             }
             (None, None) => {}
         }
@@ -179,10 +179,10 @@ impl View {
         let typed = shown.map(|line| line.trim()).collect::<Vec<_>>().join("\n");
         if !typed.trim().is_empty() {
             let when = match awaits {
-                Awaits::Way(_, whom) => format!("for {whom}"),
-                Awaits::Login(_) => "while you logged in".to_owned(),
+                Awaits::Way(_, whom) => format!("to {whom}"),
+                Awaits::Login(_) => "while logging in".to_owned(),
             };
-            let text = format!("what you typed {when} was not sent: {}", typed.trim());
+            let text = format!("What you typed {when} was not sent: {}", typed.trim());
             self.tell_front(EntryKind::Error, text);
         }
     }

@@ -24,13 +24,13 @@ impl View {
                     if by.is_empty() { reason.clone() } else { format!("{by} deleted the room") };
                 // Joining never creates a room under the name of a private one.
                 let command = if is_private { "/new" } else { "/join" };
-                (why, Some(format!("{command} {name} makes a new one.")))
+                (why, Some(format!("{command} {name} creates a new one.")))
             }
             ClosedWhy::Kicked { by, reason } => {
                 let (what, advice) = match rejoin {
                     Rejoin::Banned => (format!("banned you from {name}"), None),
                     Rejoin::Allowed if !is_private => {
-                        ("put you out".into(), Some(join_again(name)))
+                        (format!("removed you from {name}"), Some(join_again(name)))
                     }
                     _ => (format!("removed you from {name}"), Some(NEEDS_INVITATION.into())),
                 };
@@ -43,7 +43,7 @@ impl View {
                 (why, advice)
             }
             ClosedWhy::Left => {
-                ("you left on another device".into(), Some(advice_after_leaving(conversation)))
+                ("You left on another device".into(), Some(advice_after_leaving(conversation)))
             }
         };
         let text = advice.map_or_else(|| format!("{why}."), |advice| format!("{why}. {advice}"));
@@ -61,5 +61,5 @@ pub(super) fn advice_after_leaving(conversation: &Conversation) -> String {
 }
 
 fn join_again(name: &str) -> String {
-    format!("/join {name} brings you back.")
+    format!("Use /join {name} to rejoin.")
 }

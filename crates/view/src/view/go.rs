@@ -235,7 +235,7 @@ impl View {
 
     pub(crate) fn leave(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get(&conv) else {
-            let text = "that is not in your list, so there is nothing to leave";
+            let text = "You can't leave a conversation that is not in your list.";
             return self.tell_front(EntryKind::Error, text.into());
         };
         let front = self.front;
@@ -243,7 +243,7 @@ impl View {
             ConversationId::Room(_)
                 if self.conversations.len() == 1 && conv == self.landing_room() =>
             {
-                let text = "there is nowhere else to go yet: /join another room first, or /quit";
+                let text = "This is your only conversation. /join another room first, or /quit.";
                 self.tell_front(EntryKind::Error, text.into());
             }
             ConversationId::Room(room) if self.out_of(conv).is_none() => {
@@ -278,9 +278,9 @@ impl View {
         let Some(conversation) = written else { return self.take_away(conv) };
         conversation.told = None;
         if !matches!(conversation.standing, Standing::Out(_)) {
-            conversation.standing = Standing::Out("you left this room".to_owned());
+            conversation.standing = Standing::Out("You left this room".to_owned());
             let text =
-                format!("you left {}. {}", conversation.name, advice_after_leaving(conversation));
+                format!("You left {}. {}", conversation.name, advice_after_leaving(conversation));
             self.tell(conv, EntryKind::Error, text);
         }
     }

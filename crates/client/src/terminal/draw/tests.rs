@@ -262,7 +262,7 @@ fn all_themes_show_the_same_text() {
 
 #[test]
 fn without_a_server_one_reads_since_when_and_why() {
-    let why = vec!["s1: its process is gone".to_owned(), "s2: it does not answer".to_owned()];
+    let why = vec!["s1: its process has exited".to_owned(), "s2: not responding".to_owned()];
     let servers = ["s1", "s2", "s3"].map(|name| server(name, false, false)).to_vec();
     let gone = |for_ms| {
         fixture!(Snapshot {
@@ -311,7 +311,7 @@ fn a_room_by_invitation_has_a_sign_and_the_box_says_why_it_takes_nothing() {
     }
     let seen = picture(&drawn((112, 24), &screen, |_| {}).0);
     let box_says = "▏only the founder and ops write in deck ";
-    for part in [" 1 deck ◇ ", "│ deck ◇  Anchor watch", "by invitation  2 pins", box_says] {
+    for part in [" 1 deck ◇ ", "│ deck ◇  Anchor watch", "private  2 pins", box_says] {
         assert!(seen.contains(part), "{part:?} is not in\n{seen}");
     }
 }
@@ -429,7 +429,7 @@ fn new_lines_above_the_screen_are_told_until_they_were_seen() {
     let screen = ship_with((0..20).map(line).collect());
     let told = |knows_new| {
         let (buffer, drawn) = drawn((80, 12), &screen, |own| own.knows_new = knows_new);
-        (picture(&buffer).contains("new lines above, Alt-U goes there"), drawn.new)
+        (picture(&buffer).contains("unread messages above, Alt-U to jump"), drawn.new)
     };
     assert_eq!([false, true].map(told), [(true, New::Above), (false, New::Above)]);
 }
@@ -470,9 +470,9 @@ fn whoever_is_away_reads_below_how_to_be_back() {
         let seen = picture(&drawn((80, 24), screen, |_| {}).0);
         seen.lines().next_back().map(str::to_owned)
     };
-    let here = " Ctrl-K jump   Alt-A next with news   PgUp back   /help";
+    let here = " Ctrl-K jump   Alt-A next unread   PgUp scroll   /help";
     assert_eq!(help(&ship()).as_deref(), Some(here));
-    let away = " You are away: /back   Ctrl-K jump   Alt-A next with news   PgUp back   /help";
+    let away = " You are away: /back   Ctrl-K jump   Alt-A next unread   PgUp scroll   /help";
     let mut screen = ship();
     let front = screen.active.as_mut().unwrap();
     let me = front.members.people.iter_mut().find(|person| person.nick == "bosun").unwrap();

@@ -33,7 +33,7 @@ impl std::fmt::Display for Left {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         const MINUTE: u64 = 60_000;
         let (count, unit) = match self {
-            Self::ForGood => return f.write_str("for good"),
+            Self::ForGood => return f.write_str("permanently"),
             Self::Ms(ms) => match ms.div_ceil(MINUTE) {
                 minutes @ 0..120 => (minutes.max(1), "minute"),
                 minutes @ 120..2880 => (minutes.div_ceil(60), "hour"),
@@ -67,7 +67,7 @@ pub(crate) enum Denied {
 
 /// What is said of a room that is not there.
 pub(crate) fn unknown(name: &str) -> Refusal {
-    let what = format!("there is no room {name:?}; join or say something in it to make it");
+    let what = format!("there is no room {name:?}; join it or send a message to create it");
     (Why::NoSuchRoom, what)
 }
 
@@ -82,9 +82,9 @@ pub(crate) fn not_here(name: &str, away: &[Slot]) -> Refusal {
     let then = if away.is_empty() {
         " yet: try again in a moment".to_owned()
     } else {
-        format!(", and cannot reach {}, which may: try again later", away.join(", "))
+        format!(", and cannot reach {} to check: try again later", away.join(", "))
     };
-    (Why::NotHere, format!("this server knows no room {name}{then}"))
+    (Why::NotHere, format!("this server has no record of room {name}{then}"))
 }
 
 impl Denied {
@@ -92,39 +92,39 @@ impl Denied {
     pub(crate) fn words(&self, name: &str, deed: Deed) -> Refusal {
         let reason = match self {
             Self::Unknown if matches!(deed, Deed::Join | Deed::Watch | Deed::Say) => format!(
-                "you may not go to {name}; ask somebody there to let you in, or choose another name"
+                "you may not go to {name}; ask a moderator to add you, or choose another name"
             ),
             Self::Unknown => return unknown(name),
-            Self::Uninvited => format!("{name} is by invitation; ask somebody there to let you in"),
+            Self::Uninvited => format!("{name} is private; ask a moderator to add you"),
             Self::Unjoined => format!("join {name} first"),
             Self::Out(Out { by, reason, ban }, door) => {
                 let reason = if reason.is_empty() { "" } else { &format!(" ({reason})") };
                 match (ban, door) {
                     (Some(left), _) => format!("{by} banned you from {name} {left}{reason}"),
                     (None, Door::Open) => {
-                        format!("{by} put you out of {name}{reason}; join it again first")
+                        format!("{by} removed you from {name}{reason}; rejoin it first")
                     }
                     (None, Door::Invited) => {
                         format!(
-                            "{by} put you out of {name}{reason}; only an op can let you in again"
+                            "{by} removed you from {name}{reason}; only a moderator can add you again"
                         )
                     }
                 }
             }
             Self::Barred => format!(
-                "somebody from your address was banned from {name}; new accounts from there wait a day, \
-                 unless an op lets them in"
+                "someone at your IP address was banned from {name}; new accounts from that \
+                 address must wait a day, unless a moderator adds them"
             ),
             Self::Footing(footing) => {
-                format!("only {} of {name} may do that", footing.words())
+                format!("only {} of {name} can do that", footing.words())
             }
-            Self::Quiet => format!("you can only read in {name}; an op can change that"),
-            Self::Writers(Writers::All) => format!("you may not write in {name}"),
+            Self::Quiet => format!("you can only read in {name}; a moderator can change that"),
+            Self::Writers(Writers::All) => format!("you can't post in {name}"),
             Self::Writers(Writers::Members) => {
-                format!("only members write in {name}; join it first")
+                format!("only members can post in {name}; join it first")
             }
             Self::Writers(Writers::Registered) => {
-                format!("only people who registered their names write in {name}")
+                format!("only registered users can post in {name}")
             }
             Self::Writers(Writers::Ops) => format!("only the founder and ops write in {name}"),
         };

@@ -94,14 +94,14 @@ fn a_ban_says_how_long_it_lasts_yet() {
         "for 2 more minutes",
         "for 2 more hours",
         "for 2 more days",
-        "for good",
+        "permanently",
     ];
     assert_eq!(words, expected);
 }
 
 #[test]
 fn the_table_says_who_may_do_what() {
-    let line = "\n| kick somebody | the founder and ops | the founder and ops |\n";
+    let line = "\n| kick a user | moderators | moderators |\n";
     assert!(tables().contains(line), "{}", tables());
 }
 

@@ -76,7 +76,7 @@ fn the_clients_of_two_spread_over_three_and_each_moves_once() {
     servers.pass(9);
     assert_eq!(servers.counts(), [60, 60, 0], "it may be over in a moment");
     servers.pass(6);
-    assert!(servers.asked() > 0 && servers.asked() <= 60, "a few each second");
+    assert!(servers.asked() > 0 && servers.asked() <= 60, "a few per second");
     servers.pass(5);
     assert_eq!(servers.counts(), [40, 40, 40]);
     assert_eq!(servers.asked(), 40, "what the third lacked, and no more");

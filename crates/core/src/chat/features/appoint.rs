@@ -40,7 +40,8 @@ impl Ask for Appoint {
         if self.rank > Rank::Member
             && suspension(turn.rooms(), turn.clock_ms(), self.account).is_some()
         {
-            let why = format!("{} is suspended; end that first", turn.nick_of(self.account));
+            let why =
+                format!("{} is suspended; lift the suspension first", turn.nick_of(self.account));
             return Err((Why::Forbidden, why));
         }
         match (self.room == RoomId::cluster(), self.rank) {
@@ -55,7 +56,7 @@ impl Ask for Appoint {
                 self.write(turn, Rank::Op)?;
             }
             (false, _) => {
-                let why = "a room whose ops are gone gets a new op, and no other rank";
+                let why = "in a room without moderators you can only appoint a moderator";
                 return Err((Why::Invalid, why.into()));
             }
         }
@@ -75,14 +76,14 @@ impl Appoint {
             .filter(|account| rooms.rank(self.room, *account) > Rank::Member);
         if ops.any(is_there) && !bug!(OwnerMeddles) {
             let why = format!(
-                "{name} has its founder or an op in it, and they make others op; suspend those who lost their \
-                 accounts first"
+                "{name} still has a moderator, who can appoint others; if they lost their account, suspend it first"
             );
             return Err((Why::Forbidden, why));
         }
         if !rooms.is_member(self.room, self.account) {
             let nick = turn.nick_of(self.account);
-            let why = format!("{nick} is no member of {name}; only a member becomes op there");
+            let why =
+                format!("{nick} is not a member of {name}; only members can become moderators");
             return Err((Why::PersonNotIn, why));
         }
         Ok(())

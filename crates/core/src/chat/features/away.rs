@@ -33,7 +33,7 @@ impl Ask for Away {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if self.why.as_deref().is_some_and(|why| why.contains(char::is_control)) {
-            let why = "the reason is one line; leave line breaks and control characters out";
+            let why = "the reason can't contain line breaks or control characters";
             return Err((Why::Invalid, why.into()));
         }
         turn.say_away(self.why.clone());

@@ -160,7 +160,7 @@ impl Ban {
             return Ok(());
         }
         let name = turn.name_of(self.room)?;
-        let full = format!("{BANS_KEPT_MAX} people were banned from {name}, as many as are kept");
+        let full = format!("{name} has reached the limit of {BANS_KEPT_MAX} banned users");
         turn.must_fit(KEPT, self.room, account.bits(), BANS_KEPT_MAX, full)?;
         let kick = kick(turn, account, reason);
         let member = RegisterKey::Member(self.room, account);
@@ -184,7 +184,7 @@ impl Ban {
         }
         if !turn.is_abreast() {
             // The asker may have seen the ban at another server.
-            let why = "this server does not have all that you saw yet; try again";
+            let why = "this server is still syncing recent changes; try again";
             return Err((Why::Busy, why.into()));
         }
         let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);

@@ -127,11 +127,11 @@ impl Ask for TakeBack {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if turn.device() == Some(self.device) {
-            let why = "you are using that device; take it back on another one";
+            let why = "you are using that device; log it out from another one";
             return Err((Why::Forbidden, why.into()));
         }
         let Some((_, device)) = turn.rooms().device(turn.account(), self.device) else {
-            let why = "your account has no such device; ask for the list";
+            let why = "your account has no such device; check the device list";
             return Err((Why::Unknown, why.into()));
         };
         if device.access != Access::TakenBack || !turn.is_abreast() {

@@ -212,7 +212,7 @@ pub(super) fn changed(after: &mut After<'_>) {
     let room = after.event.room;
     if !after.rooms().is_deleted(room) {
         after.changed_for_all();
-        after.put_out_strangers(room, after.change.nick.clone(), "it is by invitation now");
+        after.put_out_strangers(room, after.change.nick.clone(), "the room is now private");
     }
     after.changed_for_watchers();
 }

@@ -40,15 +40,18 @@ impl Ask for FreeName {
             return Err((Why::NoSuchPerson, "there is no such account".into()));
         };
         if rooms.has_registered(self.account) {
-            let why = format!("{nick} has registered that name: it stays his");
+            let why = format!("{nick} is a registered name and can't be released");
             return Err((Why::Forbidden, why));
         }
         if turn.presence().is_attached(self.account) {
-            return Err((Why::Forbidden, format!("{nick} is here, and keeps his name")));
+            return Err((
+                Why::Forbidden,
+                format!("{nick} is online, so the name can't be released"),
+            ));
         }
         if !turn.hears_most() {
             // He may be at one of the others.
-            let why = "this server hears too few of the others to say who is here";
+            let why = "this server can't reach enough other servers to tell who is online";
             return Err((Why::NotReady, why.into()));
         }
         if !rooms.is_freed(self.account) || !turn.is_abreast() {

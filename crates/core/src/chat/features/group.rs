@@ -81,7 +81,7 @@ impl Ask for Group {
         }
         let is_private_room = self.name.is_some() && self.people.is_empty();
         if (people.is_empty() && !is_private_room) || people.len() > GROUP_MAX {
-            let why = format!("a group begins with you and 1 to {GROUP_MAX} others");
+            let why = format!("a group needs you and 1 to {GROUP_MAX} other users");
             return Err((Why::Invalid, why));
         }
         people.insert(0, me);
@@ -101,13 +101,12 @@ impl Ask for Group {
         }
         if !turn.is_free(room) {
             // He may not know of that room, so this is all he is told.
-            return Err((Why::NameTaken, format!("{name} cannot be made; choose another name")));
+            return Err((Why::NameTaken, format!("{name} can't be created; choose another name")));
         }
         if let Some(account) = people.iter().find(|account| ignores(turn.rooms(), **account, me)) {
             let nick = turn.nick_of(*account);
-            let why = format!(
-                "{nick} cannot be put into a group; ask him whether he wants to come, and let him in"
-            );
+            let why =
+                format!("{nick} can't be added to a new group; ask them first, then invite them");
             return Err((Why::Forbidden, why));
         }
         let room = if bug!(GroupsMeet) { room } else { own };
@@ -137,7 +136,10 @@ impl Group {
                 return Ok((room, name));
             }
         }
-        Err((Why::Conflict, "you have many groups with these people; give this one a name".into()))
+        Err((
+            Why::Conflict,
+            "you already have many groups with these users; give this one a name".into(),
+        ))
     }
 }
 

@@ -48,7 +48,7 @@ impl Ask for HandOver {
         if turn.rooms().founder(self.room) != Some(account) || !turn.is_abreast() {
             if !turn.rooms().is_member(self.room, account) {
                 let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
-                let why = format!("{nick} is no member of {name}; he has to join it first");
+                let why = format!("{nick} is not a member of {name}; they must join it first");
                 return Err((Why::PersonNotIn, why));
             }
             // Both are written, or neither.

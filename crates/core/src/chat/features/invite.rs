@@ -160,9 +160,9 @@ impl Invitation {
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         let is_full = usize::try_from(self.people).is_ok_and(|people| uses >= people);
         let why = if self.until_ms <= now_ms {
-            "this invitation is over; ask for a new one"
+            "this invitation has expired; ask for a new one"
         } else if is_full && !bug!(InvitationsUncounted) {
-            "as many people as this invitation was for have used it; ask for a new one"
+            "this invitation has been used up; ask for a new one"
         } else {
             return Ok(());
         };
@@ -172,8 +172,8 @@ impl Invitation {
     /// The same for somebody who has no account yet.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         if self.lets_in == LetsIn::Accounts {
-            let why = "this invitation is for people who have an account here; whoever owns this cluster \
-                       invites others";
+            let why = "this invitation is for existing accounts only; ask the cluster's owner \
+                       for one that allows new users";
             return Err((Why::BadLink, why.into()));
         }
         self.check(now_ms, uses)
@@ -182,12 +182,12 @@ impl Invitation {
 
 fn unknown(away: &[Slot]) -> Refusal {
     let then = if away.is_empty() {
-        "; copy all of the link, or ask for a new one".to_owned()
+        "; copy the whole link, or ask for a new one".to_owned()
     } else {
         let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
-        format!(", and cannot reach {}, which may: try again later", away.join(", "))
+        format!(", and cannot reach {} to check: try again later", away.join(", "))
     };
-    (Why::BadLink, format!("this server knows no such invitation{then}"))
+    (Why::BadLink, format!("this server has no record of that invitation{then}"))
 }
 
 /// The number under which the invitation with that secret is kept.
@@ -211,11 +211,11 @@ impl Invite {
         let why = if !(1..=PEOPLE_MAX).contains(&self.people) {
             format!("an invitation is for 1 to {PEOPLE_MAX} people")
         } else if self.until_ms <= now_ms {
-            "by the servers' clock this invitation would be over already; set your machine's clock if it is behind, \
-             or choose a later end"
+            "by the servers' clock this invitation has already expired; check your computer's \
+             clock, or choose a later expiry"
                 .into()
         } else if self.until_ms - now_ms > GOOD_MS_MAX {
-            "an invitation is good for a year at most, by the servers' clock".into()
+            "an invitation can be valid for at most a year, by the servers' clock".into()
         } else {
             return Ok(());
         };
@@ -230,8 +230,8 @@ impl Invite {
             Some(room) => turn.may(room, Deed::LetIn)?,
             None if invites_all => {}
             None => {
-                let why = "only the owner of this cluster and his inviters can invite people to it; ops can \
-                           invite people to their rooms";
+                let why = "only the owner and inviters can invite people to the cluster; \
+                           moderators can invite people to their rooms";
                 return Err((Why::Forbidden, why.into()));
             }
         }
@@ -252,16 +252,16 @@ fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
     }
     let why = if good >= EACH_MAX {
         format!(
-            "{EACH_MAX} invitations of yours are good now, as many as may be; wait until one is over, or use one \
-             for several people"
+            "you have reached the limit of {EACH_MAX} active invitations; wait for one to \
+             expire, or use one for several people"
         )
     } else if own >= EACH_KEPT_MAX {
         format!(
-            "you made {EACH_KEPT_MAX} invitations, as many as are kept; let somebody else make this one"
+            "you have reached the limit of {EACH_KEPT_MAX} invitations; ask someone else to create this one"
         )
     } else if lets_in == LetsIn::Accounts && all >= OF_ROOMS_MAX {
         format!(
-            "{OF_ROOMS_MAX} invitations were made, as many as are kept; let people join by the room's name"
+            "the limit of {OF_ROOMS_MAX} room invitations has been reached; people can still join by room name"
         )
     } else {
         return Ok(());
@@ -330,12 +330,15 @@ fn was_put_out_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) 
 fn check_not_banned(turn: &Turn<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
     let made_ms = made(turn.rooms(), id).map_or(0, |made| made.hlc.ms());
     let (why, reason) = if turn.is_banned(room, turn.account()) {
-        (Why::Banned, "you are banned from the room of this link; ask an op there to lift that")
+        (
+            Why::Banned,
+            "you are banned from the room this link is for; ask a moderator to lift the ban",
+        )
     } else if turn.barred_since(room).is_some_and(|since_ms| since_ms >= made_ms)
         && !was_let_in(turn.rooms(), room, turn.account())
     {
-        let reason = "somebody from your address was banned from the room of this link; new accounts from \
-                      there wait a day, unless an op lets them in";
+        let reason = "someone at your IP address was banned from this link's room; new accounts \
+                      from that address must wait a day, unless a moderator adds them";
         (Why::AddressBanned, reason)
     } else {
         return Ok(());
@@ -429,8 +432,8 @@ mod tests {
     #[test]
     fn whoever_wants_an_end_that_has_passed_is_told_that_his_clock_may_be_behind() {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
-        let why = "by the servers' clock this invitation would be over already; set your machine's clock if it \
-                   is behind, or choose a later end";
+        let why = "by the servers' clock this invitation has already expired; check your \
+                   computer's clock, or choose a later expiry";
         assert_eq!(over.check(1000), Err((Why::Invalid, why.into())));
     }
 

@@ -81,10 +81,10 @@ pub(super) fn check_kickable(
     account: AccountId,
 ) -> Result<(), Refusal> {
     if account == turn.account() {
-        return Err((Why::Invalid, "you cannot put yourself out; leave the room".into()));
+        return Err((Why::Invalid, "you can't kick yourself; leave the room instead".into()));
     }
     if is_founder(turn.rooms(), room, account) {
-        let why = "nobody can put the founder of a room out of it";
+        let why = "the founder of a room can't be removed from it";
         return Err((Why::Forbidden, why.into()));
     }
     Ok(())

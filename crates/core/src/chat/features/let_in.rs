@@ -64,7 +64,7 @@ impl Ask for LetIn {
         let rooms = turn.rooms();
         if rooms.is_member(self.room, account) && turn.is_abreast() {
             let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
-            return Err((Why::PersonIn, format!("{nick} is in {name} already")));
+            return Err((Why::PersonIn, format!("{nick} is already in {name}")));
         }
         let_in(turn, self.room, account)?;
         turn.done();
@@ -77,7 +77,7 @@ pub(super) fn let_in(turn: &mut Turn<'_>, room: RoomId, account: AccountId) -> R
     if is_let_in(turn.rooms(), room, account) && turn.is_abreast() {
         return Ok(());
     }
-    let full = format!("{INVITED_KEPT_MAX} people were let in there, as many as are kept");
+    let full = format!("this room has reached the limit of {INVITED_KEPT_MAX} invited users");
     turn.must_fit(KEPT, room, account.bits(), INVITED_KEPT_MAX, full)?;
     turn.change(KEPT, room, account.bits(), Merge::Last, &())
 }

@@ -56,6 +56,6 @@ impl Ask for Login {
     }
 
     fn carry_out(&self, _turn: &mut Turn<'_>) -> Result<(), Refusal> {
-        Err((Why::Invalid, "log in before the attach, on a new connection".into()))
+        Err((Why::Invalid, "log in before attaching, on a new connection".into()))
     }
 }

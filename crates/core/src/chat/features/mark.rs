@@ -24,7 +24,10 @@ impl Ask for Mark {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if self.shown.len() > MARKS_MAX {
-            return Err((Why::Invalid, format!("at most {MARKS_MAX} marks fit a request")));
+            return Err((
+                Why::Invalid,
+                format!("a request can contain at most {MARKS_MAX} read markers"),
+            ));
         }
         turn.mark(&self.shown)?;
         turn.done();

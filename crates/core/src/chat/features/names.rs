@@ -109,7 +109,7 @@ fn check_new(turn: &Turn<'_>, name: &str) -> Result<(), Refusal> {
 }
 
 fn is_taken(name: &str) -> Refusal {
-    (Why::NameTaken, format!("there is a room {name}; choose another name"))
+    (Why::NameTaken, format!("a room named {name} already exists; choose another name"))
 }
 
 impl Ask for RenameRoom {
@@ -134,7 +134,10 @@ impl Ask for RenameRoom {
             let names = turn.rooms().features(KEPT, self.room);
             let count = names.filter(|(about, ..)| is_name(*about)).count();
             if count >= NAMES_MAX && turn.rooms().feature(KEPT, self.room, about).is_none() {
-                let why = format!("{before} has had {NAMES_MAX} names; give it one of those again");
+                let why = format!(
+                    "{before} has reached the limit of {NAMES_MAX} names; reuse \
+                                   one of its earlier names"
+                );
                 return Err((Why::Full, why));
             }
             turn.change(KEPT, self.room, about, Merge::Last, &name)?;
@@ -170,7 +173,7 @@ fn check_all_hear(turn: &Turn<'_>) -> Result<(), Refusal> {
     let away: Vec<String> = turn.unreachable().iter().map(ToString::to_string).collect();
     let away = if away.is_empty() { "one of them".into() } else { away.join(", ") };
     let why = format!(
-        "a room is deleted while all servers are linked, and {away} cannot be reached; try again when it is back"
+        "deleting a room needs all servers, and {away} cannot be reached; try again when it is back"
     );
     Err((Why::Forbidden, why))
 }
@@ -181,7 +184,7 @@ impl DeleteRoom {
         turn.must_own().ok()?;
         turn.may(self.room, Deed::Find).err()?;
         let name = turn.name_of(self.room).ok()?;
-        let why = format!("there are people in {name}; you can delete it once they have left");
+        let why = format!("{name} still has members; you can delete it once they have left");
         Some((Why::Forbidden, why))
     }
 }
@@ -246,7 +249,7 @@ pub(super) fn changed(after: &mut After<'_>) {
 /// After a cut, another person may turn out to be its founder. Whoever counted as that so far could have a private room
 /// open without being in it, and cannot any more.
 pub(super) fn made(after: &mut After<'_, RoomCreate>) {
-    let why = "it is by invitation, and somebody else made it first";
+    let why = "the room is private, and someone else created it first";
     after.put_out_strangers(after.event.room, String::new(), why);
     close_if_deleted(after, String::new());
 }

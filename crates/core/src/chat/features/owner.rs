@@ -102,10 +102,9 @@ impl Turn<'_> {
     pub(crate) fn must_own(&self) -> Result<(), Refusal> {
         let why = match owner(self.rooms()) {
             Some(owner) if owner == self.account() => return Ok(()),
-            Some(_) => "only the owner of this cluster may do that",
+            Some(_) => "only the owner of this cluster can do that",
             None => {
-                "nobody owns this cluster yet; `chatty-server owner`, on a server's machine, prints a \
-                 link that makes somebody its owner"
+                "this cluster has no owner yet; run `chatty-server owner` on a server to get an owner's link"
             }
         };
         Err((Why::Forbidden, why.into()))
@@ -124,7 +123,7 @@ impl Turn<'_> {
         if self.rooms().features(KEPT, RoomId::cluster()).count() < most {
             return Ok(());
         }
-        let why = format!("this cluster has had {most} owners, as many as may be");
+        let why = format!("this cluster has reached the limit of {most} owners");
         Err((Why::Full, why))
     }
 }
@@ -140,7 +139,7 @@ impl Ask for Own {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         let (Some(pass), Some(bytes)) = (turn.pass(&self.secret), self.secret.bytes()) else {
-            let why = "this link does not belong to this cluster, or a part of it is missing; copy all of it";
+            let why = "this link is incomplete or belongs to another cluster; copy all of it";
             return Err((Why::Invalid, why.into()));
         };
         if is_opened(turn.rooms(), pass) {
@@ -148,7 +147,8 @@ impl Ask for Own {
         }
         check_day(pass, turn.clock_ms())?;
         if !turn.hears_most() {
-            let why = "this server hears too few of the others to say who opened the link first";
+            let why =
+                "this server can't reach enough other servers to tell who opened the link first";
             return Err((Why::NotReady, why.into()));
         }
         turn.check_owners_kept(OWNERS_KEPT_MAX)?;
@@ -172,7 +172,8 @@ fn check_day(pass: Pass, now_ms: u64) -> Result<(), Refusal> {
     if pass.is_good(now_ms) {
         return Ok(());
     }
-    let why = "this link was good for a day; `chatty-server owner`, on a server's machine, prints a new one";
+    let why =
+        "this link expired after a day; run `chatty-server owner` on a server to get a new one";
     Err((Why::BadLink, why.into()))
 }
 
@@ -180,7 +181,7 @@ fn check_day(pass: Pass, now_ms: u64) -> Result<(), Refusal> {
 pub(crate) fn check_unopened(rooms: &Rooms, pass: Pass, now_ms: u64) -> Result<(), Refusal> {
     if is_opened(rooms, pass) {
         let why =
-            "somebody opened this link before you, and owns this cluster; ask for an invitation";
+            "someone else opened this link first and owns this cluster; ask for an invitation";
         return Err((Why::BadLink, why.into()));
     }
     check_day(pass, now_ms)
@@ -192,7 +193,7 @@ fn tell(turn: &mut Turn<'_>) -> Result<(), Refusal> {
     if grant.account != turn.account() {
         let owner = turn.nick_of(grant.account);
         let why = format!(
-            "{owner} opened a link before you, and owns this cluster; ask {owner}, or whoever runs the servers"
+            "{owner} opened a link first and owns this cluster; ask {owner} or the server operator"
         );
         return Err((Why::Forbidden, why));
     }
@@ -205,7 +206,7 @@ fn tell(turn: &mut Turn<'_>) -> Result<(), Refusal> {
 
 /// The program asks again by itself, under the same name, until it is settled.
 fn not_yet() -> Refusal {
-    (Why::Busy, "it is not on the disks of most servers yet".into())
+    (Why::Busy, "the change has not reached a majority of servers yet".into())
 }
 
 /// The new owner may do more in all his rooms, and the old one less. The old one may also have rooms open that he never
@@ -217,7 +218,7 @@ pub(super) fn changed(after: &mut After<'_>) {
     after.changed_for_all_devices();
     for room in after.open_rooms() {
         if Rules::of(after.rooms(), room).door == Door::Invited {
-            let why = "it is by invitation, and the cluster is not yours any more";
+            let why = "the room is private, and you no longer own the cluster";
             after.put_out_strangers(room, after.change.nick.clone(), why);
         }
     }

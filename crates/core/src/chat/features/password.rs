@@ -36,7 +36,7 @@ impl Ask for ChangePassword {
         self.new.check_new().map_err(|why| (Why::Invalid, why))?;
         let hash = turn.rooms().password(turn.account()).map(|password| password.hash.to_string());
         let Some(hash) = hash else {
-            let why = "you are a guest, without a password; register a name with one";
+            let why = "you are a guest and have no password; register to set one";
             return Err((Why::Forbidden, why.into()));
         };
         let (given, new) = (self.old.clone(), self.new.clone());

@@ -94,14 +94,15 @@ impl Ask for Pin {
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
-            let why = format!("{name} has {PINS_MAX} pinned lines; take one of them down first");
+            let why =
+                format!("{name} has reached the limit of {PINS_MAX} pins; unpin a message first");
             return Err((Why::Full, why));
         }
         if is_up != (self.place == Place::Up) || !turn.is_abreast() {
             let about = self.line.bits();
             let full = format!(
-                "{PINS_KEPT_MAX} lines of {name} have been pinned, as many as are kept; pin one of \
-                 those again"
+                "{name} has reached the limit of {PINS_KEPT_MAX} messages ever pinned; you can \
+                 still pin one of those again"
             );
             turn.must_fit(KEPT, self.room, about, PINS_KEPT_MAX, full)?;
             if self.place == Place::Up {
@@ -149,11 +150,12 @@ impl Ask for Pins {
 /// Why a line that is not there is not pinned.
 fn missing(name: &str, turn: &Turn<'_>) -> Refusal {
     if turn.is_abreast() {
-        let why = format!("{name} has no such line, or keeps it no longer; pin one that it shows");
+        let why =
+            format!("that message is not in {name}, or has expired; pin one from its history");
         return (Why::Unknown, why);
     }
     // The asker may have seen it at another server.
-    (Why::Busy, "this server does not have all that you saw yet; try again".into())
+    (Why::Busy, "this server is still syncing recent changes; try again".into())
 }
 
 /// What is pinned and still kept.

@@ -94,12 +94,13 @@ impl Ask for Quiet {
         turn.may(self.room, Deed::Quiet)?;
         let account = self.whom.find(turn)?;
         if is_founder(turn.rooms(), self.room, account) {
-            let why = "nobody can keep the founder of a room from writing in it";
+            let why = "the founder of a room can't be made read-only";
             return Err((Why::Forbidden, why.into()));
         }
         let is_so = is_quiet(turn.rooms(), self.room, account) == (self.to == Switch::On);
         if !is_so || !turn.is_abreast() {
-            let full = format!("{QUIET_KEPT_MAX} people were quiet there, as many as are kept");
+            let full =
+                format!("this room has reached the limit of {QUIET_KEPT_MAX} read-only users");
             turn.must_fit(KEPT, self.room, account.bits(), QUIET_KEPT_MAX, full)?;
             turn.change(KEPT, self.room, account.bits(), Merge::Last, &self.to)?;
         }

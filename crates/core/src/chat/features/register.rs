@@ -73,13 +73,13 @@ pub(super) fn password_text(password: &Secret) -> Text<'_> {
 
 /// The same of the name of a device.
 pub(super) fn device_text(device: &str) -> Text<'_> {
-    Text { what: "device's name", text: device, max: DEVICE_BYTES_MAX }
+    Text { what: "device name", text: device, max: DEVICE_BYTES_MAX }
 }
 
 /// What is wrong with the name of a device.
 pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     if device.is_empty() || device.contains(char::is_control) {
-        let why = "the device's name has at least one character, and no control characters";
+        let why = "the device name can't be empty or contain control characters";
         return Err((Why::Invalid, why.into()));
     }
     Ok(())

@@ -36,7 +36,7 @@ impl Ask for Role {
         let account = turn.person(&self.nick)?;
         let rank = turn.rooms().rank(room, account);
         if self.rank == Rank::Founder || rank == Rank::Founder {
-            return Err((Why::Invalid, "the founder of a room stays its founder".into()));
+            return Err((Why::Invalid, "the founder's role can't be changed".into()));
         }
         if rank != self.rank || !turn.is_abreast() {
             set_rank(turn, room, account, self.rank)?;
@@ -62,7 +62,7 @@ pub(super) fn set_rank(
 /// that he has left, but only while he is an op of it.
 pub(super) fn changed(after: &mut After<'_, event::Role>) {
     let (account, by) = (after.change.account, after.change.nick.clone());
-    let reason = "you left it, and are no op of it any more".into();
+    let reason = "you left the room and are no longer its moderator".into();
     after.put_out(account, &ClosedWhy::Kicked { by, reason });
     after.changed_for(account);
     after.changed_for_watchers();

@@ -92,7 +92,7 @@ impl Setting {
     fn check(&self) -> Result<(), Refusal> {
         match self {
             Self::Word(word) if word.is_empty() || word.contains(char::is_control) => {
-                let why = "a word has at least one character, and no control characters";
+                let why = "a highlight word can't be empty or contain control characters";
                 Err((Why::Invalid, why.into()))
             }
             _ => Ok(()),
@@ -118,13 +118,14 @@ impl Ask for Set {
         let Settings { settings } = Settings::of(turn.rooms(), turn.account());
         let is_made = settings.contains(&self.what);
         if self.to == Switch::On && !is_made && settings.len() >= SETTINGS_MAX {
-            let why = format!("you have {SETTINGS_MAX} settings; take one of them back first");
+            let why = format!(
+                "you have reached the limit of {SETTINGS_MAX} active settings; remove one first"
+            );
             return Err((Why::Full, why));
         }
         if is_made != (self.to == Switch::On) || !turn.is_abreast() {
             let full = format!(
-                "you have made {SETTINGS_KEPT_MAX} different settings, as many as are kept; make one \
-                 of those again"
+                "you have reached the limit of {SETTINGS_KEPT_MAX} settings; you can still change existing ones"
             );
             turn.must_fit(KEPT, room, about, SETTINGS_KEPT_MAX, full)?;
             turn.change(KEPT, room, about, Merge::Last, &(&self.what, self.to))?;

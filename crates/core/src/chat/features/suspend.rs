@@ -84,7 +84,7 @@ impl Ask for Suspend {
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.must_own()?;
         if self.account == turn.account() {
-            let why = "the owner of a cluster cannot be suspended; hand the cluster over first";
+            let why = "the owner can't be suspended; transfer ownership first";
             return Err((Why::Forbidden, why.into()));
         }
         if turn.rooms().nick(self.account).is_none() {
@@ -97,8 +97,7 @@ impl Ask for Suspend {
             return Ok(());
         }
         let (room, about) = (RoomId::cluster(), self.account.bits());
-        let full =
-            format!("{SUSPENDED_KEPT_MAX} accounts have been suspended, as many as are kept");
+        let full = format!("the limit of {SUSPENDED_KEPT_MAX} suspended accounts has been reached");
         turn.must_fit(KEPT, room, about, SUSPENDED_KEPT_MAX, full)?;
         turn.change(KEPT, room, about, Merge::Last, &(self.term, &self.reason))?;
         turn.done();

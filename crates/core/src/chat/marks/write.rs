@@ -32,7 +32,7 @@ pub(super) fn write(node: &mut Node, now: Now, rooms: &Rooms, (account, room): W
         node.append(now, Hlc::default(), about, &Body::Mark(Mark { seen: read.read() }))
     };
     if let Err(why) = written {
-        node.log(Severity::Error, format!("could not write what somebody has read: {why}"));
+        node.log(Severity::Error, format!("could not save a read marker: {why}"));
     }
 }
 

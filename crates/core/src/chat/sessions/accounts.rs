@@ -168,11 +168,11 @@ impl Brake {
             }
             PasswordDone::Wrong => {
                 self.was_wrong(now, account, from);
-                Err((Why::WrongPassword, "that is not your password".into()))
+                Err((Why::WrongPassword, "wrong password".into()))
             }
             PasswordDone::Busy => {
                 self.was_not_looked_at(account, from);
-                Err((Why::Busy, "many passwords are being checked".into()))
+                Err((Why::Busy, "the server is busy checking passwords".into()))
             }
             PasswordDone::Failed(why) => Err((Why::NotReady, why)),
         }

@@ -46,7 +46,10 @@ impl Chat {
     }
 
     fn cut_off(&mut self, node: &mut Node, id: SessionId) {
-        node.log(Severity::Warn, format!("cut off session {}: it does not read", id.0));
+        node.log(
+            Severity::Warn,
+            format!("disconnected session {}: the client is not reading", id.0),
+        );
         self.drop_session(node, id);
     }
 

@@ -137,10 +137,10 @@ impl Chat {
     fn admit(&mut self, node: &mut Node, now: Now, attach: &mut Attach) -> Result<Admitted, No> {
         Self::check_ready(node, SESSION)?;
         if self.sessions.len() > node.config.limits.sessions {
-            return Err(busy(SESSION, "too many clients are attached here", 1000));
+            return Err(busy(SESSION, "this server has too many clients", 1000));
         }
         if attach.rooms.len() > ROOMS_OPEN_MAX {
-            let why = format!("a session has at most {ROOMS_OPEN_MAX} rooms open");
+            let why = format!("a session can have at most {ROOMS_OPEN_MAX} rooms open");
             return Err(refusal(SESSION, Why::Invalid, why));
         }
         let invalid = |why| refusal(SESSION, Why::Invalid, why);
@@ -158,11 +158,12 @@ impl Chat {
         if attach.token.is_empty() {
             Self::check_writable(node, SESSION)?;
             if self.rooms.accounts() >= node.config.limits.accounts {
-                let why = "this cluster takes no more new accounts; log in with one that you have";
+                let why =
+                    "this cluster has reached its account limit; log in with an existing account";
                 return Err(refusal(SESSION, Why::Full, why));
             }
             let guests = &mut self.sessions.rates.guests;
-            let too_fast = |ms| busy(SESSION, "too many new guests come at once", ms);
+            let too_fast = |ms| busy(SESSION, "too many new guests are joining at once", ms);
             guests.take(now.time, 1).map_err(too_fast)?;
             let account = AccountId::of_guest(now.wall_ms, node.rng.bits128());
             let (seen, need) = (Hlc::default(), attach.cursor.clone());
@@ -185,8 +186,8 @@ impl Chat {
     pub(super) fn check_ready(node: &Node, request: RequestId) -> Result<(), No> {
         let why = match node.state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
-            ServerState::CatchingUp => "this server is still catching up; attach to another one",
-            ServerState::Stopping => "this server is stopping; attach to another one",
+            ServerState::CatchingUp => "this server is still catching up; connect to another one",
+            ServerState::Stopping => "this server is shutting down; connect to another one",
         };
         Err(refusal(request, Why::NotReady, why))
     }

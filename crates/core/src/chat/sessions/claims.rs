@@ -171,8 +171,8 @@ impl Chat {
             && self.rooms.is_awaited(account, name)
         {
             let why = format!(
-                "somebody else waits for your name {own:?}, and would get it if you wrote it as {name:?}; \
-                 register {own:?} first"
+                "someone else is waiting for your name {own:?} and would get it if you changed \
+                 it to {name:?}; register {own:?} first"
             );
             return Err((Why::NameTaken, why));
         }

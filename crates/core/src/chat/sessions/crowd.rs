@@ -276,7 +276,7 @@ impl Turn<'_> {
     pub(crate) fn watch(&mut self, room: RoomId) -> Result<(), Refusal> {
         let session = self.chat.sessions.all.get(&self.id);
         if !session.is_some_and(|session| session.rooms.contains_key(&room)) {
-            let why = "open the room first: its people are told to those who have it open";
+            let why = "open the room before watching its member list";
             return Err((Why::Forbidden, why.into()));
         }
         self.chat.look_around(self.now);

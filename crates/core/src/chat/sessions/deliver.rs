@@ -258,8 +258,7 @@ impl Chat {
             !is_late
         });
         if fell_behind {
-            let what = "a client takes less than there is to show: it is told of a gap, and reads \
-                        again";
+            let what = "slow client: send queue full, it will refetch the missed messages";
             node.log(Severity::Info, what.into());
         }
         if !(ids.is_empty() && late.is_empty()) {

@@ -93,8 +93,8 @@ impl Chat {
             return Ok(());
         }
         let Some(shown) = session.client.door.shown else {
-            let why = "no guests come in here: log in with an account that you have, or open an invitation; \
-                       whoever owns this cluster gives you one";
+            let why =
+                "guests are not allowed here: log in, or ask the cluster's owner for an invitation";
             return Err(refusal(SESSION, Why::Forbidden, why));
         };
         self.check_newcomer(node, now, shown).map_err(turned_away)

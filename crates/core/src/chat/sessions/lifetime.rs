@@ -36,7 +36,7 @@ impl Chat {
             } else if until > now.time {
                 self.sessions.due.stranger_later(id, until);
             } else {
-                let why = "a client attaches, or asks something, within 10 seconds";
+                let why = "a client must attach or send a request within 10 seconds";
                 self.turn_away(node, id, refusal(SESSION, Why::Protocol, why));
             }
         }

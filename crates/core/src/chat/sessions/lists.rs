@@ -63,7 +63,7 @@ impl Chat {
     ) -> bool {
         let taken = self.sessions.rates.lists.take(now.time, entries as u64);
         if let Err(ms) = taken {
-            self.refuse(node, id, busy(request, "too many lists are asked for", ms));
+            self.refuse(node, id, busy(request, "too many list requests", ms));
         }
         taken.is_ok()
     }

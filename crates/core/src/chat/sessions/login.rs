@@ -83,7 +83,7 @@ impl Chat {
             Request::Feature(asked) => Login::read(asked),
             _ => None,
         };
-        let login = login.ok_or_else(|| invalid("that is no login".into()))?;
+        let login = login.ok_or_else(|| invalid("invalid login request".into()))?;
         check_device(&login.device).map_err(|(_, why)| invalid(why))?;
         let key = &node.config.token_key;
         let known_by = |account, event| Found {
@@ -158,10 +158,10 @@ impl Chat {
                 for one in &login.found {
                     self.sessions.rates.brake.was_not_looked_at(one.account, from);
                 }
-                Err(busy(request, "many people are logging in now", QUEUE_MS))
+                Err(busy(request, "too many users are logging in right now", QUEUE_MS))
             }
             PasswordDone::Failed(why) => {
-                node.log(Severity::Error, format!("a password could not be looked at: {why}"));
+                node.log(Severity::Error, format!("could not check a password: {why}"));
                 Err(refusal(request, Why::NotReady, "this server cannot check passwords now"))
             }
         };
@@ -197,8 +197,8 @@ impl Chat {
             let devices = self.rooms.features(DEVICE, RoomId::own(account)).count();
             if before.is_none() && devices >= DEVICES_MAX {
                 let why = format!(
-                    "your account has been used on {devices} devices, as many as are kept; log in under the \
-                     name of one of them"
+                    "your account has reached the limit of {devices} devices; log in with the \
+                     name of an earlier device"
                 );
                 return Err(refusal(*request, Why::Full, why));
             }
@@ -235,5 +235,5 @@ impl Sessions {
 
 /// The same whether the name or the password is wrong.
 fn wrong(request: RequestId) -> No {
-    refusal(request, Why::WrongPassword, "there is nobody of that name with that password")
+    refusal(request, Why::WrongPassword, "wrong name or password")
 }

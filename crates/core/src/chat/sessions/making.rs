@@ -42,14 +42,14 @@ impl Chat {
             let most = limits.rooms;
             // Deleted ones count: that they are is kept for ever.
             let why = format!(
-                "{name} is not made: there have been {most} rooms, as many as may be; {MORE}"
+                "can't create {name}: the cluster has reached the limit of {most} rooms; {MORE}"
             );
             return Err((Why::Full, why));
         }
         let founded = self.sessions.all.get(&id).map_or(0, |s| self.rooms.founded(s.account));
         if founded >= limits.rooms_founded {
             let why = format!(
-                "{name} is not made: you made {founded} rooms, as many as one may; let somebody else make it"
+                "can't create {name}: you have reached the limit of {founded} rooms; ask someone else to create it"
             );
             return Err((Why::Full, why));
         }

@@ -90,7 +90,10 @@ impl Chat {
             }
             Rows::TooFar(since) => self.tell_gaps(node, id, since),
             Rows::Failed(why) => {
-                node.log(Severity::Error, format!("could not read what a client missed: {why}"));
+                node.log(
+                    Severity::Error,
+                    format!("could not read a client's missed messages: {why}"),
+                );
                 self.tell_gaps(node, id, Key::MIN);
             }
             Rows::Events(_)

@@ -119,7 +119,7 @@ impl Chat {
                 }
                 let was_in = self.rooms.membership(room, account).is_some();
                 if was_in && self.rooms.is_deleted(room) {
-                    let why = "the room for which that was written is deleted";
+                    let why = "the room this was meant for has been deleted";
                     return Err((Why::Expired, why.into()));
                 }
                 Err(unknown)
@@ -127,7 +127,7 @@ impl Chat {
         }
         let found = self.found_by(node, name)?;
         let Some(room) = self.written_to(node, id, mid, (found, name)) else {
-            let why = "the room for which that was written is deleted; this is another one";
+            let why = "the room this was meant for has been deleted; this is a new room with the same name";
             return Err((Why::Expired, why.into()));
         };
         self.expect(id, room, name);
@@ -232,8 +232,7 @@ impl Chat {
             return Ok(());
         }
         let seconds = (free_at - now) / 1000 + 1;
-        let why =
-            format!("{name} was deleted just now; another room can have its name in {seconds} s");
+        let why = format!("{name} was just deleted; its name can be reused in {seconds} s");
         Err((Why::Forbidden, why))
     }
 }

@@ -25,7 +25,7 @@ impl Turn<'_> {
         if !self.is_overtaken(register) {
             return Ok(());
         }
-        let why = "somebody else has changed that since you asked; ask again if you still want it";
+        let why = "someone else changed that in the meantime; try again if you still want to";
         Err((Why::Conflict, why.into()))
     }
 

@@ -170,7 +170,7 @@ impl Chat {
             return;
         }
         let what = format!(
-            "cut off {} clients that do not read: too much waits for clients",
+            "disconnected {} clients that are not reading: send queues are full",
             overdue.len()
         );
         node.log(Severity::Warn, what);

@@ -147,7 +147,7 @@ impl Sessions {
         cost: u64,
     ) -> Result<(), No> {
         let Some(bucket) = self.bucket(now.time, id) else { return Ok(()) };
-        bucket.take(now.time, cost).map_err(|ms| busy(request, "you ask too fast", ms))
+        bucket.take(now.time, cost).map_err(|ms| busy(request, "too many requests; slow down", ms))
     }
 
     /// Takes what a request turned out to cost when it was carried out. It is no longer refused for that, but what

@@ -189,7 +189,7 @@ impl Chat {
         };
         let why = match rows {
             Rows::Failed(why) => format!("the disk could not be read: {why}"),
-            _ => "the disk answered another question".into(),
+            _ => "unexpected response from storage".into(),
         };
         self.refuse(node, id, refusal(request, Why::Storage, why));
     }

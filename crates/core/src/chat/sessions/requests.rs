@@ -76,11 +76,11 @@ impl Chat {
                 self.show_invitation(node, id, &asked);
             }
             (Phase::New, request) if !precedes_attach(&request) => {
-                self.protocol_error(node, id, "the first request is no attach");
+                self.protocol_error(node, id, "the first request must be an attach");
             }
-            (_, Request::Attach(_)) => self.protocol_error(node, id, "a second attach"),
+            (_, Request::Attach(_)) => self.protocol_error(node, id, "this session is already attached"),
             (_, Request::Unattended(_)) => {
-                self.protocol_error(node, id, "that nobody reads along is said before the attach");
+                self.protocol_error(node, id, "unattended mode must be requested before attaching");
             }
             (_, Request::Detach(_)) => {
                 self.give_last_token(node, id);
@@ -93,8 +93,8 @@ impl Chat {
                     Err(error) => return self.protocol_error(node, id, &error.to_string()),
                 };
                 if matches!(request, Request::Feature(_)) && feature(&request).is_none() {
-                    let why = "this server does not know that request: it runs another version than \
-                               your program; upgrade the older one";
+                    let why = "this server does not support that request: it runs a different \
+                               version than your client; upgrade the older one";
                     let no = refusal(request_id(&request), Why::UnknownRequest, why);
                     return self.refuse_at_once(node, id, no);
                 }
@@ -104,7 +104,7 @@ impl Chat {
                 }
                 let (bytes, cost) = (size::bytes(&request), rate::cost(&request));
                 if !session.asks.fits(&node.config.limits, bytes, left) {
-                    let no = busy(request_id(&request), "too many requests wait", BUSY_MS);
+                    let no = busy(request_id(&request), "too many pending requests", BUSY_MS);
                     if let Request::Send(send) = &request {
                         session.asks.await_again(now.time, send.mid, &no);
                     }
@@ -151,7 +151,7 @@ impl Chat {
     fn carry_out(&mut self, node: &mut Node, now: Now, id: SessionId, request: Request, cost: u64) {
         let asked = request_id(&request);
         if cost > 0 && is_answered_at_length(&request) && self.is_owed_much(node, id) {
-            let why = "take the answers to what you asked before";
+            let why = "read the responses to your earlier requests first";
             return self.refuse(node, id, busy(asked, why, BUSY_MS));
         }
         if cost > 0

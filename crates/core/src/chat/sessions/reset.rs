@@ -24,7 +24,7 @@ impl Turn<'_> {
     /// For requests that are sent before the attach: refuses them after it, and while the server takes no clients.
     pub(crate) fn must_precede_attach(&self) -> Result<(), Refusal> {
         if self.chat.sessions.all.get(&self.id).is_none_or(|session| session.phase != Phase::New) {
-            return Err((Why::Invalid, "send this before the attach, on a new connection".into()));
+            return Err((Why::Invalid, "send this before attaching, on a new connection".into()));
         }
         Ok(Chat::check_ready(self.node, self.request)?)
     }

@@ -34,7 +34,7 @@ use crate::wire::session::{
 const AWAITED: Duration = Duration::from_secs(3);
 
 /// What to do where a bound of the configuration is reached.
-pub(super) const MORE: &str = "whoever runs the servers can allow more";
+pub(super) const MORE: &str = "the server operator can raise the limit";
 
 /// The most message ids in one notice.
 const NOTICES_MAX: usize = 4096;
@@ -88,7 +88,7 @@ impl Chat {
         check_text(&send.text).map_err(invalid)?;
         Self::check_writable(node, request)?;
         if self.sessions.acks.is_full() {
-            return Err(busy(request, "too many messages wait for other servers", 1000));
+            return Err(busy(request, "too many messages are waiting for other servers", 1000));
         }
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let account = session.account;
@@ -155,7 +155,7 @@ impl Chat {
         if !is_below_floor(mid, self.rooms.floor_ms(room)) || bug!(FloorOnStamp) {
             return Ok(()); // a stamp of now is above every floor
         }
-        let why = "the message is older than what this room keeps";
+        let why = "the message is older than this room's retention limit";
         Err(refusal(request, Why::Expired, why))
     }
 
@@ -178,7 +178,7 @@ impl Chat {
             }
             Target::Account(to) => *to,
             Target::Nick(to) => self.rooms.account(to).ok_or_else(|| {
-                refusal(request, Why::NoSuchPerson, format!("nobody goes by the name {to:?}"))
+                refusal(request, Why::NoSuchPerson, format!("no user is named {to:?}"))
             })?,
         };
         let to_nick = self
@@ -200,7 +200,7 @@ impl Chat {
         let request = send.request;
         let refused = |(why, reason): Refusal| refusal(request, why, reason);
         if send.mid.unix_ms() > node.latest_id_ms(now) {
-            let why = "the message id's time is in the future: make it from the server's clock";
+            let why = "the message id's time is in the future: use the server's clock";
             return Err(refusal(request, Why::BadMid, why));
         }
         if let Target::Room(said) = &send.to {
@@ -222,10 +222,11 @@ impl Chat {
         let Some(session) = self.sessions.all.get(&id) else { return Ok(()) };
         let (account, seen) = (session.account, session.past.seen);
         if let Some(wait) = session.asks.waits_for_earlier(now.time, send.mid) {
-            return Err(busy(request, "an earlier message of yours comes first", wait));
+            return Err(busy(request, "an earlier message of yours must be sent first", wait));
         }
         let rate = self.sessions.rates.room(now.time, room, room_rate);
-        rate.take(now.time, 1).map_err(|ms| busy(request, "too much is said in this room", ms))?;
+        rate.take(now.time, 1)
+            .map_err(|ms| busy(request, "this room is receiving too many messages", ms))?;
         if let Some(name) = send.to.room_name() {
             self.create_room(node, now, id, (room, name), None).map_err(refused)?;
         }
@@ -276,13 +277,17 @@ impl Chat {
         let full = |why: String| Err(refusal(request, Why::Full, why));
         let most = limits.conversations;
         if self.rooms.conversations() >= most {
-            return full(format!("there are {most} conversations, as many as may be; {MORE}"));
+            return full(format!(
+                "the cluster has reached the limit of {most} conversations; {MORE}"
+            ));
         }
         let most = limits.conversations_each;
         let account = self.sessions.all.get(&id).map(|session| session.account);
         let begun = account.and_then(|account| self.sessions.rates.begun.get(&account));
         if begun.is_some_and(|begun| begun.len() >= most && !begun.contains(&room)) {
-            let why = format!("you began {most} conversations here, as many as one may; {MORE}");
+            let why = format!(
+                "you have reached the limit of {most} conversations started on this server; {MORE}"
+            );
             return full(why);
         }
         Ok(())
@@ -298,7 +303,7 @@ impl Chat {
         known: Known,
     ) -> Result<(), No> {
         if known.content != content(body) {
-            let why = "another message was sent under this id";
+            let why = "another message was already sent with this id";
             return Err(refusal(send.request, Why::Conflict, why));
         }
         self.wait_for(node, now, id, send, room, known.key);

@@ -24,12 +24,12 @@ pub(super) fn bytes(request: &Request) -> usize {
 pub(super) fn too_long(request: &Request) -> Option<String> {
     let text = with_texts(request, |texts| {
         let Text { what, text, max } = texts.iter().find(|text| text.text.len() > text.max)?;
-        Some(format!("the {what} has {} bytes; at most {max} fit", text.len()))
+        Some(format!("the {what} is {} bytes long; the limit is {max}", text.len()))
     });
     text.or_else(|| match request {
         Request::Feature(asked) if asked.what.len() > ASKED_BYTES_MAX => {
             let bytes = asked.what.len();
-            Some(format!("the request has {bytes} bytes; at most {ASKED_BYTES_MAX} fit"))
+            Some(format!("the request is {bytes} bytes long; the limit is {ASKED_BYTES_MAX}"))
         }
         _ => None,
     })

@@ -81,7 +81,7 @@ impl Turn<'_> {
 
     /// Who goes by a name.
     pub(crate) fn person(&self, nick: &str) -> Result<AccountId, Refusal> {
-        let nobody = || (Why::NoSuchPerson, format!("nobody goes by the name {nick:?}"));
+        let nobody = || (Why::NoSuchPerson, format!("no user is named {nick:?}"));
         self.rooms().account(nick).ok_or_else(nobody)
     }
 

@@ -141,7 +141,7 @@ impl Sessions {
 impl Chat {
     pub(super) fn verify(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         if self.sessions.reads.verifying.is_some() {
-            let why = "the disk of this server is being verified already";
+            let why = "this server's disk is already being verified";
             self.refuse_at_once(node, id, busy(request, why, 1000));
             return;
         }
@@ -193,7 +193,7 @@ impl Chat {
             // If this is damage, the driver knows it. It may also be a full disk.
             Rows::Failed(why) => Piece { damage: Some(why.clone()), ..Piece::default() },
             _ => Piece {
-                damage: Some("the disk answered another question".into()),
+                damage: Some("unexpected response from storage".into()),
                 ..Piece::default()
             },
         };
@@ -237,7 +237,7 @@ impl Chat {
         let is_public =
             |room| self.rooms.name(room).is_some() && access::is_public(&self.rooms, room);
         if why.starts_with("room ") && !words.next().is_some_and(is_public) {
-            return "something in a room that is not public is not what was written".into();
+            return "data in a non-public room is corrupt".into();
         }
         why.to_string()
     }

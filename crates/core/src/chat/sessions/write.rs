@@ -18,15 +18,15 @@ impl Chat {
     pub(super) fn check_writable(node: &Node, request: RequestId) -> Result<(), No> {
         node.writable().map_err(|why| match why {
             Unwritable::Clock => {
-                let why = "this server's clock is off, it takes no writes";
+                let why = "this server's clock is off, so it is not accepting writes";
                 refusal(request, Why::ClockSkew, why)
             }
             Unwritable::Twice => {
-                let why = "this server runs twice (its machine was cloned), it takes no writes";
+                let why = "this server is running twice (its machine was cloned), so it is not accepting writes";
                 refusal(request, Why::NotReady, why)
             }
             Unwritable::Disk(why) => refusal(request, Why::Storage, why),
-            Unwritable::Behind => busy(request, "the disk is behind", BUSY_MS),
+            Unwritable::Behind => busy(request, "the disk can't keep up", BUSY_MS),
         })
     }
 
@@ -93,7 +93,7 @@ impl Chat {
     ) -> Result<Hlc, Refusal> {
         let Some(winner) = self.rooms.winner(&register) else { return Ok(seen) };
         if !node.clock.reaches(now, winner.hlc) {
-            let why = "what is there was written by a clock far ahead; try again later";
+            let why = "the current value was written by a clock that is far ahead; try again later";
             return Err((Why::ClockSkew, why.into()));
         }
         // A stamp out of reach is not followed, and must not hide the one that is in reach.

@@ -116,7 +116,7 @@ fn what_somebody_asked_for_is_not_done_to_the_account_that_he_logs_in_to() {
 fn nobody_becomes_another_while_something_he_said_is_not_safe() {
     let (mut client, _) = attached();
     say(&mut client, 1, "hello");
-    let why = "your last message is not safe yet; try again in a moment";
+    let why = "your last message has not been replicated yet; try again in a moment";
     assert_eq!(client.log_in(at(2), login()), Err(Failure::Refused(Code::Busy, why.into())));
 }
 
@@ -193,7 +193,7 @@ fn a_password_does_not_show_itself_in_what_a_client_asks() {
 #[test]
 fn whoever_is_at_an_older_server_is_told_that_it_knows_no_passwords() {
     let (mut client, _) = attached();
-    let why = "s1 knows no passwords: it runs an older version; upgrade it";
+    let why = "s1 does not support passwords: it runs an older version; upgrade it";
     assert_eq!(client.log_in(at(1), login()), Err(Failure::Refused(Code::Unknown, why.into())));
     assert_eq!(client.server(), Some(&slot("s1")), "it stays there");
 }

@@ -241,7 +241,7 @@ fn what_an_older_server_does_not_know_is_refused_with_that_reason() {
     let [ClientEvent::Failed { ticket: Ticket(5), failure }] = &told[..] else {
         panic!("{told:?}")
     };
-    let why = "s1 does not know that yet: it runs an older version; upgrade it";
+    let why = "s1 does not support that: it runs an older version; upgrade it";
     assert_eq!(failure.to_string(), why);
     assert_eq!(client.refusals().why(Ticket(5), failure), Some(Why::UnknownRequest));
 }

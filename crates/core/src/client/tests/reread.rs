@@ -187,7 +187,7 @@ fn a_gap_that_cannot_be_read_again_is_told_and_the_cursor_goes_on() {
     let request = read::<History>(history).request;
     client.handle(at(5), Input::Item(conn, refuse(request, Code::Storage)));
     let [ClientEvent::Notice(notice)] = &events(&mut client)[..] else { panic!("no notice") };
-    assert!(notice.starts_with("some lines of lobby could not be read again:"), "{notice}");
+    assert!(notice.starts_with("some messages in lobby could not be reloaded:"), "{notice}");
     assert_eq!(client.cursor().len(), 1);
 }
 

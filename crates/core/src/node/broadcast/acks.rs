@@ -159,7 +159,7 @@ impl Broadcast {
             self.out.push_back(Output::Log(
                 Severity::Warn,
                 format!(
-                    "{} has a new disk {} (certificate {}): the old one {} is fenced for good",
+                    "{} has a new disk {} (certificate {}): the old one {} is permanently fenced",
                     holder.slot, holder.server, holder.generation, old.server
                 ),
             ));

@@ -265,7 +265,7 @@ impl Broadcast {
         let Some(slow) = self.links.get_mut(&link) else { return };
         slow.live_queued = 0;
         let what = format!(
-            "{} takes less than is pushed to it: what waited for it is dropped, it asks for it",
+            "slow peer {}: send queue dropped, it will request the missed events",
             slow.peer.slot
         );
         self.out.push_back(Output::Log(Severity::Info, what));

@@ -59,11 +59,11 @@ impl Broadcast {
     fn check(&mut self, log: Log, base: u64, events: &[Arc<Event>]) -> Result<u64, String> {
         let last = base.saturating_sub(1).saturating_add(events.len() as u64);
         if base == 0 || events.is_empty() || last > SEQ_MAX {
-            return Err("events without a place in their log".into());
+            return Err("events with an invalid log position".into());
         }
         let numbered = events.iter().zip(base..).all(|(event, seq)| event.seq == seq);
         if !numbered {
-            return Err("events with a hole in their numbers".into());
+            return Err("events with a gap in their sequence numbers".into());
         }
         if events.iter().any(|event| event.body.len() > BODY_BYTES_MAX) {
             return Err(format!("an event with a body over {BODY_BYTES_MAX} bytes"));
@@ -213,16 +213,15 @@ impl Broadcast {
         let peer = self.links.get(&link).map_or_else(String::new, |l| l.peer.slot.to_string());
         let what = if log == self.own {
             format!(
-                "FORK: {peer} has events of this run ({log}) that this server never made: the run \
-                 goes on twice, as if the machine had been cloned. This server takes no writes any \
-                 more (it goes on reading). Stop the clone, then start this server again: each \
-                 start is a new run."
+                "FORK: {peer} has events of this run ({log}) that this server never created, as \
+                 if the machine had been cloned. This server no longer accepts writes (reads \
+                 continue). Stop the clone, then restart this server: each start is a new run."
             )
         } else {
             format!(
-                "FORK: log {log} differs from the copy of {peer} at or before event {held}; it is \
-                 no longer taken nor served. If a machine was cloned, stop the clone; then wipe \
-                 the server whose copy is wrong."
+                "FORK: log {log} differs from the copy of {peer} at or before event {held}; it \
+                 is no longer accepted or served. If a machine was cloned, stop the clone; then \
+                 wipe the server whose copy is wrong."
             )
         };
         self.out.push_back(Output::Log(Severity::Error, what));

@@ -91,7 +91,7 @@ impl Broadcast {
             return Err(format!("more than {HAVES_MAX} prefixes in one frame"));
         }
         if haves.iter().any(|have| have.upto > SEQ_MAX) {
-            return Err("a prefix that no log can have".into());
+            return Err("an invalid log prefix".into());
         }
         let Some(from) = self.links.get(&link) else { return Ok(()) };
         let server = from.peer.server;

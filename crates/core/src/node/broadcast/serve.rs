@@ -49,7 +49,7 @@ impl Broadcast {
     pub(super) fn on_want(&mut self, link: LinkId, want: Want) -> Result<(), String> {
         let Want { log, from, to, push } = want;
         if from == 0 {
-            return Err("a want from event 0; events are counted from 1".into());
+            return Err("a request for event 0; events are numbered from 1".into());
         }
         let Some(state) = self.logs.get_mut(&log) else {
             // Either an earlier run of this server claimed to have the log, or the asker was linked to the server that

@@ -86,8 +86,8 @@ impl Broadcast {
             return;
         }
         let what = format!(
-            "the disk {} of {} holds all that it announced, and counts again: what held less was a \
-             copy of it",
+            "the disk {} of {} holds all that it announced, and counts toward the majority \
+             again: the one that held less was a copy",
             peer.server, peer.slot
         );
         self.out.push_back(Output::Log(Severity::Info, what));
@@ -99,8 +99,9 @@ impl Broadcast {
             self.out.push_back(Output::Log(
                 Severity::Error,
                 format!(
-                    "ROLLED BACK: {} says that its disk {} holds less than it once announced. It \
-                     counts for nothing until it is wiped and comes back as a new server.",
+                    "ROLLED BACK: {} reports that its disk {} holds less than it once announced. \
+                     It does not count toward the majority until it is wiped and rejoins as a \
+                     new server.",
                     peer.slot, peer.server
                 ),
             ));
@@ -113,10 +114,10 @@ impl Broadcast {
             self.out.push_back(Output::Log(
                 Severity::Error,
                 format!(
-                    "ROLLED BACK: the disk {server} of {slot} announced {announced} events of log \
-                     {log} and holds {held} now: an older state of it was put back, or a copy of it \
-                     was started. It counts for nothing until it is wiped and comes back as a new \
-                     server."
+                    "ROLLED BACK: the disk {server} of {slot} announced {announced} events of \
+                     log {log} and holds {held} now: an older state was restored, or a copy was \
+                     started. It does not count toward the majority until it is wiped and \
+                     rejoins as a new server."
                 ),
             ));
         }
@@ -136,10 +137,11 @@ impl Broadcast {
         self.out.push_back(Output::Log(
             Severity::Error,
             format!(
-                "ROLLED BACK: {slot} knows that this disk held {announced} events of log {log}; it \
-                 holds {held}. An older state of the data folder was put back, or a copy of it was \
-                 started. This server goes on replicating and serving, and counts for nothing. Make \
-                 sure that no other copy of it runs, then wipe it: it comes back as a new server."
+                "ROLLED BACK: {slot} knows that this disk held {announced} events of log {log}; \
+                 it holds {held}. An older state of the data folder was restored, or a copy of \
+                 it was started. This server keeps replicating and serving, but does not count \
+                 toward the majority. Make sure that no other copy of it runs, then wipe it: it \
+                 rejoins as a new server."
             ),
         ));
     }
@@ -162,8 +164,7 @@ impl Broadcast {
             && self.durable.covers_all(&self.claimed())
         {
             self.set_standing(Standing::Sound);
-            let what =
-                "the damaged disk holds what all other servers hold, and counts like any other";
+            let what = "the damaged disk has caught up with all other servers, and counts toward the majority again";
             self.out.push_back(Output::Log(Severity::Info, what.into()));
         }
     }

@@ -136,7 +136,7 @@ fn whoever_is_left_alone_has_not_caught_up() {
     assert_eq!(told(&mut replica, 1000), [BEGUN]);
     assert_eq!(take(&mut replica, source.next(1000), 2000), [""; 0]);
     replica.handle(at(3000), Input::LinkDown(LINK));
-    let what = "no server is linked to catch up from; 1000 events so far";
+    let what = "no server is connected to catch up from; 1000 events so far";
     assert_eq!(told(&mut replica, 3000), [what]);
     assert_eq!(replica.node.catch_up.next_deadline(), None);
 }
@@ -221,7 +221,7 @@ fn a_server_far_behind_takes_no_clients() {
         },
         _ => None,
     });
-    let why = "this server is still catching up; attach to another one";
+    let why = "this server is still catching up; connect to another one";
     assert_eq!(refused, Some((Code::NotReady, why)));
     assert!(told.contains(&Output::CloseSession(SessionId(1))));
 }

@@ -16,12 +16,12 @@ fn a_disk_that_refuses_a_write_is_told_of_and_its_recovery_too() {
     let token = token.unwrap();
     replica.handle(at(3), Input::PersistFailed(token, "full".into()));
     assert_eq!(replica.state(), ServerState::ReadOnly);
-    let what = "the disk refused a write: full; no writes are taken until it takes them";
+    let what = "the disk refused a write: full; writes are rejected until it recovers";
     assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, what)]);
     let outcomes = vec![Outcome::NoMessage; 2];
     replica.handle(at(4), Input::Persisted(token, Committed { outcomes, ..Committed::default() }));
     assert_eq!(replica.state(), ServerState::Ready);
-    let what = "the disk takes writes again";
+    let what = "the disk accepts writes again";
     assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, what)]);
 }
 
@@ -32,8 +32,7 @@ fn a_disk_without_room_for_what_clients_write_is_told_of_and_takes_what_others_w
     replica.handle(at(3), full());
     replica.handle(at(3), full());
     assert_eq!(replica.state(), ServerState::ReadOnly);
-    let what = "full; no writes of clients are taken until there is room (reading and replicating \
-                go on)";
+    let what = "full; client writes are rejected until there is free space (reads and replication continue)";
     assert_eq!(logged(&outputs(&mut replica)), [(Severity::Error, what)], "once");
 
     replica.handle(at(4), Input::Frame(LINK, pushed(1)));
@@ -42,7 +41,7 @@ fn a_disk_without_room_for_what_clients_write_is_told_of_and_takes_what_others_w
 
     replica.handle(at(5), Input::Room(Ok(())));
     assert_eq!(replica.state(), ServerState::Ready);
-    let what = "the disk has room again: writes are taken";
+    let what = "the disk has free space again: accepting writes";
     assert_eq!(logged(&outputs(&mut replica)), [(Severity::Info, what)]);
 }
 

@@ -87,7 +87,7 @@ fn a_peer_that_breaks_the_protocol_is_cut_off() {
         to: 0,
         push: crate::wire::frame::Push::Start,
     };
-    let why = "closed the link to s2: it sent a want from event 0; events are counted from 1";
+    let why = "closed the link to s2: it sent a request for event 0; events are numbered from 1";
     assert_eq!(cut(Frame::Want(want)), why);
 }
 

@@ -81,7 +81,7 @@ fn a_scrub_finds_what_is_not_as_it_was_written() {
     let changed = damage(|disk| {
         Arc::make_mut(&mut disk.logs.get_mut(&log(2)).unwrap()[9].event).body[0] ^= 1;
     });
-    assert!(changed.starts_with("event 10 of log") && changed.ends_with("is not what was written"));
+    assert!(changed.starts_with("event 10 of log") && changed.ends_with("is corrupt"));
     let chain = damage(|disk| disk.logs.get_mut(&log(1)).unwrap()[3].chain ^= 1);
     assert!(chain.starts_with("event 4 of log"), "{chain}");
     let number = damage(|disk| {
@@ -105,9 +105,9 @@ fn a_scrub_finds_what_is_not_as_it_was_written() {
     let line = damage(|disk| {
         disk.places.entry(ROOM).or_default().insert(key(1, 1, 7));
     });
-    assert!(line.contains("has no event for its line"), "{line}");
+    assert!(line.contains("has no event for its timeline entry"), "{line}");
     let sum = damage(|disk| disk.sums.get_mut(&ROOM).unwrap().digest ^= 1);
-    assert!(sum.contains("has 2100 lines, its sum says 2100"), "{sum}");
+    assert!(sum.contains("has 2100 timeline entries, but its summary says 2100"), "{sum}");
     let last = damage(|disk| disk.sums.get_mut(&RoomId::new(9)).unwrap().messages += 1);
-    assert!(last.contains("has 1 lines, its sum says 2"), "{last}");
+    assert!(last.contains("has 1 timeline entries, but its summary says 2"), "{last}");
 }

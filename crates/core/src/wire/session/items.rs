@@ -100,7 +100,7 @@ impl Item {
         Self::Refused(Refused {
             request: self.request(),
             code: Code::Invalid,
-            reason: "the answer is too long to be sent; ask for less".into(),
+            reason: "the response is too large; request less".into(),
             retry_ms: 0,
         })
     }

@@ -20,7 +20,10 @@ pub fn check_text(text: &str) -> Result<(), String> {
         return Err("the text is empty".into());
     }
     if text.len() > TEXT_BYTES_MAX {
-        return Err(format!("the text has {} bytes; at most {TEXT_BYTES_MAX} fit", text.len()));
+        return Err(format!(
+            "the text is {} bytes long; the limit is {TEXT_BYTES_MAX}",
+            text.len()
+        ));
     }
     Ok(())
 }
@@ -32,22 +35,20 @@ pub fn check_text(text: &str) -> Result<(), String> {
 pub fn check_room(name: &str) -> Result<(), String> {
     let chars = name.chars().count();
     if chars == 0 {
-        return Err("the room's name is empty".into());
+        return Err("the room name is empty".into());
     }
     if chars > ROOM_CHARS_MAX {
-        return Err(format!(
-            "the room's name has {chars} characters; at most {ROOM_CHARS_MAX} fit"
-        ));
+        return Err(format!("the room name has {chars} characters; the limit is {ROOM_CHARS_MAX}"));
     }
     if let Some(mark) = name.chars().next().filter(|c| matches!(c, '#' | '@' | '/' | '-')) {
         let rest = &name[mark.len_utf8()..];
         if mark == '@' {
             return Err(format!(
-                "{name:?} is a person and no room; what you say to one person goes by dm, and what \
-                 was said is in the history of {name:?}"
+                "{name:?} is a user, not a room; use dm to message them, and the history of \
+                 {name:?} to read the conversation"
             ));
         }
-        return Err(format!("a room's name does not begin with '{mark}'; say {rest:?}"));
+        return Err(format!("a room name can't start with '{mark}'; try {rest:?}"));
     }
     name_chars(name, "room")
 }
@@ -81,13 +82,13 @@ pub fn check_nick(nick: &str) -> Result<(), String> {
         return Err("the nick is empty".into());
     }
     if chars > NICK_CHARS_MAX {
-        return Err(format!("the nick has {chars} characters; at most {NICK_CHARS_MAX} fit"));
+        return Err(format!("the nick has {chars} characters; the limit is {NICK_CHARS_MAX}"));
     }
     if nick.contains('~') {
-        return Err("'~' marks a nick that was taken; choose one without it".into());
+        return Err("a nick can't contain '~', which marks a nick that was taken".into());
     }
     if nick.starts_with(['#', '@', '/', '-']) {
-        return Err("a nick does not begin with one of # @ / -".into());
+        return Err("a nick can't start with # @ / or -".into());
     }
     name_chars(nick, "nick")
 }
@@ -95,8 +96,7 @@ pub fn check_nick(nick: &str) -> Result<(), String> {
 fn name_chars(name: &str, what: &str) -> Result<(), String> {
     match name.chars().find(|c| is_invisible(*c)) {
         Some(c) => Err(format!(
-            "the {what}'s name has U+{:04X} in it; leave blanks, control characters and what cannot \
-             be seen out",
+            "a {what} name can't contain spaces, control characters or invisible characters (found U+{:04X})",
             u32::from(c)
         )),
         None => Ok(()),

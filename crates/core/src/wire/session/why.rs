@@ -70,38 +70,38 @@ macro_rules! whys {
 
 whys! {
     // The codes themselves.
-    1 Invalid "invalid" => Invalid, "The request is wrong in itself.";
-    2 Unknown "unknown" => Unknown, "What it is about is not there.";
-    3 Forbidden "forbidden" => Forbidden, "You may not do that.";
-    4 Kicked "kicked" => Kicked, "You were put out of the room.";
-    5 Busy "busy" => Busy, "It is too much or too fast. Try again later.";
-    6 ClockSkew "clock-off" => ClockSkew, "The server's clock is off. Another server may do it.";
-    7 NotReady "not-ready" => NotReady, "The server cannot do it yet. Another one may.";
-    8 BadToken "bad-token" => BadToken, "The account's token is not good here. Log in again.";
-    9 Conflict "conflict" => Conflict, "Something else is there already.";
+    1 Invalid "invalid" => Invalid, "The request is invalid.";
+    2 Unknown "unknown" => Unknown, "The requested item does not exist.";
+    3 Forbidden "forbidden" => Forbidden, "You don't have permission to do that.";
+    4 Kicked "kicked" => Kicked, "You were removed from the room.";
+    5 Busy "busy" => Busy, "A rate or capacity limit was hit. Try again later.";
+    6 ClockSkew "clock-off" => ClockSkew, "The server's clock is off. Try another server.";
+    7 NotReady "not-ready" => NotReady, "The server is not ready. Try another server.";
+    8 BadToken "bad-token" => BadToken, "The account's token is not valid here. Log in again.";
+    9 Conflict "conflict" => Conflict, "The request conflicts with existing data.";
     10 BadMid "bad-mid" => BadMid, "The message's id is in the future.";
-    11 Protocol "protocol" => Protocol, "The program does not keep to the protocol.";
-    12 Storage "storage" => Storage, "The server's disk fails. Another server may do it.";
-    13 Expired "expired" => Expired, "The message is older than what the room keeps.";
+    11 Protocol "protocol" => Protocol, "The client violated the protocol.";
+    12 Storage "storage" => Storage, "The server's disk is failing. Try another server.";
+    13 Expired "expired" => Expired, "The message is older than the room's retention limit.";
     // Reasons that say more than the codes do.
-    14 UnknownRequest "unknown-request" => Unknown, "The server is too old to know the request.";
-    15 NoSuchRoom "no-such-room" => Unknown, "There is no such room, or you may not know of it.";
-    16 NoSuchPerson "no-such-person" => Unknown, "Nobody goes by that name.";
+    14 UnknownRequest "unknown-request" => Unknown, "The server's version is too old for the request.";
+    15 NoSuchRoom "no-such-room" => Unknown, "The room does not exist, or is hidden from you.";
+    16 NoSuchPerson "no-such-person" => Unknown, "No user has that name.";
     17 NotIn "not-in" => Unknown, "You are not in that room.";
-    18 JoinFirst "join-first" => Forbidden, "You may join that room, and have not.";
-    19 PersonNotIn "person-not-in" => Invalid, "That person is not in the room.";
-    20 PersonIn "person-in" => Conflict, "That person is in the room already.";
+    18 JoinFirst "join-first" => Forbidden, "You must join that room first.";
+    19 PersonNotIn "person-not-in" => Invalid, "That user is not in the room.";
+    20 PersonIn "person-in" => Conflict, "That user is already in the room.";
     // A program that repeats a message after a fail-over reads from the code `Kicked` that no server takes it again.
-    21 CannotWrite "cannot-write" => Kicked, "You may not write in that room.";
-    22 ByInvitation "by-invitation" => Forbidden, "The room is by invitation.";
+    21 CannotWrite "cannot-write" => Kicked, "You can't post in that room.";
+    22 ByInvitation "by-invitation" => Forbidden, "The room is private.";
     23 Banned "banned" => Kicked, "You are banned from the room.";
-    24 AddressBanned "address-banned" => Forbidden, "Somebody from your address is banned from the room.";
-    25 BadLink "bad-link" => Forbidden, "The link or invitation is wrong, over or used up.";
-    26 OpsOnly "ops-only" => Forbidden, "Only ops, or only the founder, may do that.";
-    27 Full "full" => Forbidden, "There are as many as there may be.";
-    28 NameTaken "name-taken" => Conflict, "Somebody else has that name, or another room does.";
-    29 WrongPassword "wrong-password" => Forbidden, "The password is wrong, or the name.";
-    30 NotHere "not-here" => Unknown, "The server knows no such room, and another one may.";
+    24 AddressBanned "address-banned" => Forbidden, "Someone at your IP address is banned from the room.";
+    25 BadLink "bad-link" => Forbidden, "The link or invitation is invalid, expired or used up.";
+    26 OpsOnly "ops-only" => Forbidden, "Only moderators, or only the founder, can do that.";
+    27 Full "full" => Forbidden, "A limit has been reached.";
+    28 NameTaken "name-taken" => Conflict, "Another user or room has that name.";
+    29 WrongPassword "wrong-password" => Forbidden, "The name or password is wrong.";
+    30 NotHere "not-here" => Unknown, "This server has no record of the room, but another one may.";
 }
 
 impl Why {

@@ -141,7 +141,7 @@ async fn a_clone_of_a_running_server_takes_no_writes_and_what_the_original_says_
             let mut carl = made.connect_to(clone_config.listen).await;
             carl.attach("carl").await;
             match carl.next().await {
-                Some(Item::Refused(why)) if why.reason.contains("this server runs twice") => {
+                Some(Item::Refused(why)) if why.reason.contains("this server is running twice") => {
                     return why.code;
                 }
                 Some(Item::Refused(_)) => tokio::time::sleep(Duration::from_millis(20)).await,
@@ -151,7 +151,7 @@ async fn a_clone_of_a_running_server_takes_no_writes_and_what_the_original_says_
     };
     let code = tokio::time::timeout(LIMIT, turned_away).await.expect("found out in time");
     assert_eq!(code, Code::NotReady, "another server is to be tried");
-    lines.wait_for_fork(origin, "the run goes on twice").await;
+    lines.wait_for_fork(origin, "as if the machine had been cloned").await;
 
     ann.say_as("lobby", "the original goes on", mid(), 2).await;
     ann.answer_to(2).await.unwrap();
@@ -185,10 +185,10 @@ async fn clones_that_wrote_apart_take_no_more_writes_and_no_event_changes_its_co
     let (s1, s2) = (made.start("s1").await, made.start("s2").await);
     for client in [&mut ann, &mut carl] {
         let why = refused(client).await;
-        assert!(why.reason.contains("this server runs twice"), "{why:?}");
+        assert!(why.reason.contains("this server is running twice"), "{why:?}");
         assert_eq!(status(client).await.state, ServerState::ReadOnly);
     }
-    lines.wait_for_fork(origin, "the run goes on twice").await;
+    lines.wait_for_fork(origin, "as if the machine had been cloned").await;
     // Whoever said something says it again elsewhere, as every client does.
     let mut bob = made.attach("s1").await;
     bob.say_as("lobby", "of the original", a, 1).await;

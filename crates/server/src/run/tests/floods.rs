@@ -137,7 +137,7 @@ async fn a_server_whose_disk_hangs_refuses_with_a_time_and_fetches_what_it_did_n
     carl.say_as("lobby", "too much", mid, 10).await;
     // Had it been taken, it would be answered once the disk has it: not now.
     let refused = carl.answer_to(10).await.unwrap_err();
-    assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk is behind"));
+    assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
     assert!(refused.retry_ms > 0, "{refused:?}");
 
     pace.set(|state| state.held = false);

@@ -50,7 +50,7 @@ fn a_new_password_is_typed_a_step_at_a_time_and_stands_nowhere() {
     }
     let (old, new) = (Secret::new("old horse"), Secret::new("new horse"));
     assert_eq!(face.asked::<ChangePassword>(), [ChangePassword { old, new }]);
-    assert_eq!(answer(&face), "you have another password; all other devices need it now");
+    assert_eq!(answer(&face), "Password changed. Your other devices must log in again.");
     assert!(face.lines().iter().all(|(text, _)| !text.contains("horse")));
     assert_eq!((face.view.draft(), face.said.len()), ("", 0));
 }
@@ -64,7 +64,7 @@ fn a_password_with_a_slip_in_it_and_one_that_was_left_halfway_change_nothing() {
     face.types("/back");
     face.types("/password new horse");
     assert_eq!(face.asked::<ChangePassword>(), []);
-    assert_eq!(answer(&face), "and now a new one");
+    assert_eq!(answer(&face), "Enter a new password.");
 }
 
 #[test]
@@ -89,15 +89,14 @@ fn a_device_is_taken_back_by_a_part_of_its_name() {
     };
     let devices = vec![device(1, "Desk", Whose::This), device(2, "old Laptop", Whose::Other)];
     face.item(Item::Fact(DevicesAre { devices }.fact()));
-    let list = "you are logged in on:\n  Desk, this one\n  old Laptop, for 2 days\n\
-                /logout DEVICE ends that on one of them";
+    let list = "You are logged in on:\n  Desk, this device\n  old Laptop, for 2 days\nUse /logout DEVICE to log one out.";
     for typed in ["/devices", "/logout", "/logout d", "/logout phone"] {
         face.types(typed);
         assert_eq!(answer(&face), list, "{typed}");
     }
     face.types("/logout laptop");
     assert_eq!(face.asked::<TakeBack>(), [TakeBack { device: DeviceId::new(2) }]);
-    assert_eq!(answer(&face), "old Laptop needs the password now");
+    assert_eq!(answer(&face), "old Logged out Laptop.");
 }
 
 #[test]
@@ -106,10 +105,10 @@ fn the_owner_lets_somebody_come_again_and_frees_a_name() {
     face.types("/unsuspend cook");
     let suspend = Suspend { account: COOK, term: Term::Over, reason: String::new() };
     assert_eq!(face.asked::<Suspend>(), [suspend]);
-    assert_eq!(answer(&face), "cook may come again");
+    assert_eq!(answer(&face), "cook is no longer suspended.");
     face.confirms("/free cook");
     assert_eq!(face.asked::<FreeName>(), [FreeName { account: COOK }]);
-    assert_eq!(answer(&face), "anybody can be called cook now");
+    assert_eq!(answer(&face), "The name cook is available again.");
 }
 
 #[test]
@@ -134,9 +133,7 @@ fn the_owner_is_told_all_rooms_and_first_those_that_nobody_looks_after() {
     let mut face = begun();
     face.places = vec![place(1, "tea", 3, 1), place(2, "old", 0, 0), place(3, "Hold", 1, 0)];
     face.types("/people rooms");
-    let told = "all rooms of the cluster:\n  Hold, 1 member, nobody looks after it\n  \
-                old, nobody is in it\n  tea, 3 members\n\
-                /appoint NICK ROOM has a member look after it, /delete ROOM takes it away";
+    let told = "All rooms in the cluster:\n  Hold, 1 member, no moderator\n  old, no members\n  tea, 3 members\n/appoint NICK ROOM makes a member a moderator. /delete ROOM deletes a room.";
     assert_eq!(answer(&face), told);
 }
 
@@ -144,7 +141,7 @@ fn the_owner_is_told_all_rooms_and_first_those_that_nobody_looks_after() {
 fn the_owner_deletes_a_room_that_is_not_in_his_list_and_nobody_else_does() {
     let mut face = begun();
     face.confirms("/delete old");
-    assert_eq!(answer(&face), "that is not in your list; go there first");
+    assert_eq!(answer(&face), "That conversation is not in your list. Open it first.");
     face.places = vec![place(2, "Old", 0, 0)];
     face.confirms("/delete old");
     assert_eq!(answer(&face), "no", "his server is asked, and this one lets nobody do that");
@@ -154,9 +151,9 @@ fn the_owner_deletes_a_room_that_is_not_in_his_list_and_nobody_else_does() {
 fn the_owner_lets_somebody_invite_people_and_hands_the_cluster_over() {
     let mut face = begun();
     for (typed, rank, told) in [
-        ("inviter", Rank::Op, "cook may invite people now, by /link cluster"),
-        ("member", Rank::Member, "cook may not invite people to the cluster any more"),
-        ("owner", Rank::Founder, "the cluster belongs to cook now"),
+        ("inviter", Rank::Op, "cook can now invite people with /link cluster."),
+        ("member", Rank::Member, "cook can no longer invite people to the cluster."),
+        ("owner", Rank::Founder, "cook now owns the cluster."),
     ] {
         face.confirms(&format!("/appoint cook as {typed}"));
         assert_eq!(answer(&face), told);
@@ -186,7 +183,7 @@ fn one_is_told_who_somebody_is() {
 fn what_is_done_to_another_room_is_told_where_it_was_typed() {
     let mut face = begun();
     face.types("/mute galley");
-    let muted = "galley is muted on all your devices: only your name calls you there";
+    let muted = "Muted galley on all your devices. Only mentions of your name notify you.";
     assert_eq!(answer(&face), muted);
     face.confirms("/delete galley");
     assert_eq!(answer(&face), "no");
@@ -198,23 +195,22 @@ fn whoever_mutes_a_room_is_told_which_others_are_muted() {
     let settings = vec![Setting::Muted(RoomId::public("galley"))];
     face.item(Item::Fact(Settings { settings }.fact()));
     face.types("/mute");
-    let muted =
-        "deck is muted on all your devices: only your name calls you there\nalso muted: galley";
+    let muted = "Muted deck on all your devices. Only mentions of your name notify you.\nalso muted: galley";
     assert_eq!(answer(&face), muted);
     face.types("/unmute");
-    assert_eq!(answer(&face), "deck is not muted any more\nstill muted: galley");
+    assert_eq!(answer(&face), "Unmuted deck.\nstill muted: galley");
 }
 
 #[test]
 fn people_who_are_ignored_are_listed_by_the_names_they_have_now() {
     let mut face = begun();
     face.types("/ignore");
-    assert_eq!(answer(&face), "you ignore nobody; /ignore NICK begins that");
+    assert_eq!(answer(&face), "You haven't blocked anyone. Use /ignore NICK to block someone.");
     let settings = vec![Setting::Ignored(COOK), Setting::Ignored(MATE)];
     face.item(Item::Fact(Settings { settings }.fact()));
     face.names = vec![("chef", COOK)];
     face.types("/ignore");
-    let list = format!("you see nothing of {MATE}, chef; /unignore NICK ends that");
+    let list = format!("Blocked users: {MATE}, chef. Use /unignore NICK to unblock someone.");
     assert_eq!(answer(&face), list);
 }
 
@@ -242,7 +238,7 @@ fn one_goes_through_the_list_by_numbers_and_names() {
     let typed = ["/win 2", "/win 1", "/buffer +1", "/buffer -1", "/win galley", "/win 3", "/win 0"];
     let names = ["galley", "deck", "galley", "deck", "galley", "galley", "galley"];
     assert_eq!(typed.map(&mut front), names);
-    assert_eq!(answer(&face), "0 is not in your list");
+    assert_eq!(answer(&face), "0 is not in your conversation list.");
 }
 
 #[test]
@@ -262,14 +258,17 @@ fn somebody_is_let_into_the_room_that_was_named() {
     face.types("/invite cook #hold");
     let (room, whom) = (RoomId::public("galley"), Whom::Nick("cook".into()));
     assert_eq!(face.asked::<LetIn>(), [LetIn { room, whom }]);
-    assert_eq!(answer(&face), "hold is not in your list");
+    assert_eq!(answer(&face), "hold is not in your conversation list.");
 }
 
 #[test]
 fn whoever_opens_a_room_is_told_that_its_old_lines_are_open_too() {
     let mut face = begun();
     face.confirms("/room open");
-    assert!(answer(&face).starts_with("everybody can read now what was said here before, too"));
+    assert!(
+        answer(&face)
+            .starts_with("Everyone can now read this room, including its earlier messages")
+    );
     let lines = face.lines().len();
     face.types("/room hidden");
     assert_eq!(face.lines().len(), lines);
@@ -286,7 +285,7 @@ fn whoever_logs_in_as_somebody_else_sees_nothing_of_who_he_was() {
 
 #[test]
 fn what_is_typed_during_a_login_is_said_by_no_other_account() {
-    let unsaid = "what you typed while you logged in was not sent: hello";
+    let unsaid = "What you typed while logging in was not sent: hello";
     for (me, said, line) in
         [(ME, 1, ("hello", DeliveryState::Sending)), (COOK, 0, (unsaid, DeliveryState::Replicated))]
     {
@@ -312,7 +311,7 @@ fn what_is_typed_during_a_login_is_not_said_elsewhere_by_whoever_leaves_the_room
         face.view.handle(face.now(), Input::Action(act));
     }
     face.work();
-    let unsaid = "what you typed while you logged in was not sent: hello";
+    let unsaid = "What you typed while logging in was not sent: hello";
     assert_eq!(
         (face.said.len(), face.lines()),
         (0, vec![(unsaid.into(), DeliveryState::Replicated)])
@@ -363,9 +362,9 @@ fn a_list_of_people_comes_in_pieces_and_takes_the_place_of_the_one_before() {
 fn whoever_comes_under_a_name_that_is_taken_is_told_so_once_there_is_a_conversation() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.view.front = None;
-    face.view.tell_front(EntryKind::Info, "you are ann~1 now".into());
+    face.view.tell_front(EntryKind::Info, "You are now known as ann~1.".into());
     face.act(Action::Open(room("lobby")));
-    assert_eq!(face.lines(), [("you are ann~1 now".into(), DeliveryState::Replicated)]);
+    assert_eq!(face.lines(), [("You are now known as ann~1.".into(), DeliveryState::Replicated)]);
 }
 
 #[test]
@@ -373,7 +372,8 @@ fn whoever_asks_for_a_name_is_told_the_one_he_has() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/nick ann");
     face.types("/nick cook");
-    let told = ["you are ann now", "cook is somebody else's name: you are cook~2 now"];
+    let told =
+        ["You are now known as ann.", "The name cook is taken. You are now known as cook~2."];
     assert_eq!(face.lines(), told.map(|text| (text.into(), DeliveryState::Replicated)));
 }
 

@@ -150,7 +150,7 @@ fn what_is_typed_for_nobody_stands_in_no_box_from_which_it_could_be_said() {
     face.types("psst");
     face.answers_come();
     assert_eq!((face.said.len(), face.view.draft()), (0, ""));
-    let told = "what you typed for kook was not sent: psst";
+    let told = "What you typed to kook was not sent: psst";
     assert!(face.lines().contains(&(told.into(), DeliveryState::Replicated)), "{:?}", face.lines());
 }
 
@@ -163,9 +163,9 @@ fn what_was_to_be_said_to_nobody_is_shown_to_its_writer_wherever_he_is() {
     face.types("/msg kook psst");
     face.act(Action::Open(room("hold")));
     face.answers_come();
-    assert_eq!(face.lines()[0].0, "this was not sent: psst");
+    assert_eq!(face.lines()[0].0, "Not sent: psst");
     face.act(Action::Open(room("deck")));
-    assert_eq!(face.lines()[0].0, "what you typed for kook was not sent: is there soup?");
+    assert_eq!(face.lines()[0].0, "What you typed to kook was not sent: is there soup?");
 }
 
 #[test]
@@ -266,7 +266,7 @@ fn whoever_leaves_his_last_room_is_where_everybody_begins() {
     face.types("/leave");
     assert_eq!(face.screen().active.map(|front| front.id), Some(room("lobby")));
     face.types("/leave");
-    let told = "there is nowhere else to go yet: /join another room first, or /quit";
+    let told = "This is your only conversation. /join another room first, or /quit.";
     assert_eq!(face.lines().pop(), Some((told.into(), DeliveryState::Replicated)));
 }
 
@@ -302,7 +302,7 @@ fn a_new_room_of_a_deleted_ones_name_shows_nothing_that_was_said_there() {
     // Servers find the new one under the name, and it has another id.
     face.renamed = Some(("deck", "deck-2"));
     face.types("/join deck");
-    let told = "cook deleted the room. /join deck makes a new one.";
+    let told = "cook deleted the room. /join deck creates a new one.";
     assert_eq!(face.screen().active.unwrap().id, room("deck-2"));
     assert_eq!(face.lines(), [(told.into(), DeliveryState::Replicated)]);
 }

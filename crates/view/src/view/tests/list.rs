@@ -174,7 +174,7 @@ fn of_an_older_server_this_session_counts_itself() {
 fn whoever_makes_a_room_by_going_there_is_told_so_in_one_line() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/join dekc");
-    let text = "there was no room dekc: you made it. /delete dekc takes it back.";
+    let text = "Created the room dekc. Use /delete dekc to undo this.";
     assert_eq!(face.lines(), [(text.into(), DeliveryState::Replicated)]);
 }
 
@@ -194,7 +194,7 @@ fn a_room_that_gets_another_name_is_the_same_conversation() {
     let mut renamed = told("deck", 0, 0);
     renamed.with = open_room("bridge");
     face.is_told(renamed);
-    assert_eq!(face.lines(), [("deck is called bridge now".into(), DeliveryState::Replicated)]);
+    assert_eq!(face.lines(), [("deck was renamed to bridge.".into(), DeliveryState::Replicated)]);
     face.types("hello");
     assert_eq!(face.said[0].to, Target::Room("bridge".into()));
 }

@@ -180,7 +180,7 @@ fn what_is_refused_after_its_conversation_was_closed_is_shown_to_its_writer_wher
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     ["/msg cook soup?", "/q"].into_iter().for_each(|line| face.types(line));
     face.item(refused(face.said[0].request, Code::Forbidden));
-    let told = "no. This was not said to cook: soup?";
+    let told = "no. This message was not sent to cook: soup?";
     assert_eq!(face.lines(), [(told.into(), DeliveryState::Replicated)]);
 }
 
@@ -189,7 +189,7 @@ fn whoever_says_what_no_server_takes_is_told_why_it_waits() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("soup?");
     face.item(refused(face.said[0].request, Code::Storage));
-    let why = "s1: no; no other server takes messages now either, so yours wait";
+    let why = "s1: no. No other server is accepting messages, so yours are queued.";
     assert_eq!(
         face.lines(),
         [(why.into(), DeliveryState::Replicated), ("soup?".into(), DeliveryState::Sending)]
@@ -202,7 +202,7 @@ fn a_line_that_was_perhaps_said_is_there_once_when_its_server_returns() {
     face.types("soup?");
     face.fails_over();
     face.item(refused(face.said[1].request, Code::Forbidden));
-    let why = "no (an earlier server may have taken it all the same)";
+    let why = "no (an earlier server may still have accepted it)";
     assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Unconfirmed(why.into()))]);
     face.hears(room("deck"), ME, "soup?", face.said[0].mid);
     assert_eq!(face.lines(), [("soup?".into(), DeliveryState::Replicated)]);
@@ -322,16 +322,16 @@ fn joining_is_suggested_only_where_it_would_work() {
     let kicked = ClosedWhy::Kicked { by: "mate".into(), reason: "spam".into() };
     let deleted = ClosedWhy::Kicked { by: "mate".into(), reason: DELETED_WHY.into() };
     let removed = "mate removed you from deck: spam. To return, ask a moderator to add you.";
-    let left = "you left on another device. To return, ask a moderator to add you.";
+    let left = "You left on another device. To return, ask a moderator to add you.";
     for (door, rejoin, why, expected) in [
-        (Door::Open, None, &kicked, "mate put you out: spam. /join deck brings you back."),
+        (Door::Open, None, &kicked, "mate removed you from deck: spam. Use /join deck to rejoin."),
         (Door::Open, Some(Rejoin::Banned), &kicked, "mate banned you from deck: spam."),
         // The room has just become private.
         (Door::Open, Some(Rejoin::NeedsInvitation), &kicked, removed),
         // An older server says nothing about rejoining.
         (Door::Invited, None, &kicked, removed),
         (Door::Invited, None, &ClosedWhy::Left, left),
-        (Door::Invited, None, &deleted, "mate deleted the room. /new deck makes a new one."),
+        (Door::Invited, None, &deleted, "mate deleted the room. /new deck creates a new one."),
     ] {
         let (name, room) = ("deck".to_owned(), RoomId::public("deck"));
         let with =

@@ -65,6 +65,6 @@ fn whoever_asks_for_the_topic_is_told_who_set_it() {
     (face.topic, face.last) = ("soup", vec![sets("deck", 0, "soup")]);
     face.types("/topic");
     let told = face.lines().pop().map(|(text, _)| text);
-    let by = "topic of deck, set by cook less than an hour ago: soup";
+    let by = "Topic of deck, set by cook less than an hour ago: soup";
     assert_eq!(told.as_deref(), Some(by));
 }

@@ -79,7 +79,7 @@ impl<'a> Validator<'a> {
                 "this invitation was revoked; ask for a new one"
             }
             Some(stored) if self.is_authorized(&stored, whom) => return Ok(()),
-            _ => "this invitation is not good any more; ask for a new one",
+            _ => "this invitation is no longer valid; ask for a new one",
         };
         Err((Why::BadLink, why.into()))
     }

@@ -98,7 +98,7 @@ fn whoever_is_banned_is_out_until_that_is_over_and_joins_again_then() {
     assert_eq!(says(&mut world, bob, 1), banned);
     world.pass_ms(61_000);
     world.take(bob);
-    let out = "Kicked: ann put you out of tea (spam); join it again first";
+    let out = "Kicked: ann removed you from tea (spam); rejoin it first";
     assert_eq!(opens(&mut world, bob, Mode::Watch), out);
     assert_eq!(opens(&mut world, bob, Mode::Join), "open tea: ");
 }
@@ -109,7 +109,7 @@ fn whoever_is_put_out_without_a_reason_is_told_no_empty_one() {
     let (room, nick, reason) = ("tea".into(), "bob".into(), String::new());
     let kick = |n| Kick { request: RequestId(n), room, nick, reason };
     assert_eq!(answer(&mut world, ann, |n| kick(n).into()), "done");
-    let out = "Kicked: ann put you out of tea; join it again first";
+    let out = "Kicked: ann removed you from tea; rejoin it first";
     assert_eq!(opens(&mut world, bob, Mode::Watch), out);
 }
 
@@ -129,7 +129,7 @@ fn a_member_is_told_what_he_may_do_in_his_room_whenever_that_changes() {
     world.asks(ann, op);
     assert_eq!(told_of_room(&mut world, bob), tea_is(Rank::Op, ""));
     does(&mut world, ann, &Quiet { room: tea(), whom: whom("bob"), to: Switch::On });
-    let quiet = tea_is(Rank::Op, "you can only read in tea; an op can change that");
+    let quiet = tea_is(Rank::Op, "you can only read in tea; a moderator can change that");
     assert_eq!(told_of_room(&mut world, bob), quiet);
 }
 
@@ -157,7 +157,7 @@ fn a_new_guest_from_where_somebody_was_banned_does_not_set_the_topic_either() {
     let again = come(&mut world, "cyd", 1);
     let topic = |n| Topic { request: RequestId(n), room: "tea".into(), text: Some("spam".into()) };
     let barred = answer(&mut world, again, |n| topic(n).into());
-    assert!(barred.starts_with("Forbidden: somebody from your address was banned"), "{barred}");
+    assert!(barred.starts_with("Forbidden: someone at your IP address was banned"), "{barred}");
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn a_new_guest_from_where_somebody_was_banned_stays_out_until_he_is_let_in() {
     assert_eq!(does(&mut world, ann, &ban("cid", 0)), "done");
     let (again, other) = (come(&mut world, "cyd", 1), come(&mut world, "dan", 2));
     let barred = opens(&mut world, again, Mode::Join);
-    assert!(barred.starts_with("Forbidden: somebody from your address was banned"), "{barred}");
+    assert!(barred.starts_with("Forbidden: someone at your IP address was banned"), "{barred}");
     assert_eq!(opens(&mut world, other, Mode::Join), "open tea: ");
     assert_eq!(does(&mut world, ann, &LetIn { room: tea(), whom: whom("cyd") }), "done");
     assert_eq!(opens(&mut world, again, Mode::Join), "open tea: ");
@@ -188,7 +188,7 @@ fn a_ban_that_is_made_longer_lets_no_account_in_that_was_made_since_it_began() {
         opens(&mut world, again, Mode::Join)
     });
     let barred =
-        |told: &String| told.starts_with("Forbidden: somebody from your address was banned");
+        |told: &String| told.starts_with("Forbidden: someone at your IP address was banned");
     assert!(told.iter().all(barred), "{told:?}");
 }
 
@@ -208,7 +208,7 @@ fn a_ban_holds_before_it_is_on_the_disk_and_until_it_is_lifted() {
     );
     world.persist_all();
     world.fsync = Fsync::AtOnce;
-    let banned = "#70 Kicked: ann banned you from tea for good (spam)";
+    let banned = "#70 Kicked: ann banned you from tea permanently (spam)";
     assert!(world.heard(bob).iter().any(|told| told == banned));
     let lift = Ban { room: tea(), whom: whom("bob"), sentence: Sentence::Lifted };
     assert_eq!(does(&mut world, ann, &lift), "done");
@@ -221,7 +221,10 @@ fn whoever_is_quiet_reads_and_does_not_write() {
     let (mut world, [ann, bob, _]) = people();
     let quiet = |to| Quiet { room: tea(), whom: whom("bob"), to };
     assert_eq!(does(&mut world, ann, &quiet(Switch::On)), "done");
-    assert_eq!(says(&mut world, bob, 1), "Kicked: you can only read in tea; an op can change that");
+    assert_eq!(
+        says(&mut world, bob, 1),
+        "Kicked: you can only read in tea; a moderator can change that"
+    );
     world.say(ann, room("tea"), 2, "hello");
     assert_eq!(world.heard(bob), ["ann: hello"]);
     assert_eq!(does(&mut world, ann, &quiet(Switch::Off)), "done");
@@ -278,10 +281,11 @@ fn whoever_comes_later_is_told_who_set_the_topic() {
 fn who_looks_in_is_put_out_when_a_room_is_closed_and_who_joined_it_stays() {
     let (mut world, [ann, bob, eve]) = people();
     assert_eq!(does(&mut world, ann, &door(Door::Invited)), "done");
-    assert_eq!(world.heard(eve), ["out of tea: ann, it is by invitation now"]);
+    assert_eq!(world.heard(eve), ["out of tea: ann, the room is now private"]);
     world.say(ann, room("tea"), 1, "hello");
     assert_eq!((world.heard(bob), world.heard(eve)), (vec!["ann: hello".to_string()], vec![]));
-    let shut = "Forbidden: you may not go to tea; ask somebody there to let you in, or choose another name";
+    let shut =
+        "Forbidden: you may not go to tea; ask a moderator to add you, or choose another name";
     assert_eq!([Mode::Join, Mode::Watch].map(|mode| opens(&mut world, eve, mode)), [shut; 2]);
 }
 
@@ -290,10 +294,7 @@ fn whoever_is_let_in_joins_once_and_needs_it_again_after_he_was_put_out() {
     let (mut world, [ann, bob, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     let let_in = LetIn { room: tea(), whom: whom("eve") };
-    assert_eq!(
-        does(&mut world, bob, &let_in),
-        "Forbidden: only the founder and ops of tea may do that"
-    );
+    assert_eq!(does(&mut world, bob, &let_in), "Forbidden: only moderators of tea can do that");
     assert_eq!(does(&mut world, ann, &let_in), "done");
     assert_eq!(opens(&mut world, eve, Mode::Watch), "Forbidden: join tea first");
     assert_eq!(opens(&mut world, eve, Mode::Join), "open tea: ");
@@ -304,7 +305,7 @@ fn whoever_is_let_in_joins_once_and_needs_it_again_after_he_was_put_out() {
         reason: "spam".into(),
     };
     assert_eq!(answer(&mut world, ann, |n| kick(n).into()), "done");
-    let out = "Kicked: ann put you out of tea (spam); only an op can let you in again";
+    let out = "Kicked: ann removed you from tea (spam); only a moderator can add you again";
     assert_eq!(opens(&mut world, eve, Mode::Join), out);
     does(&mut world, ann, &let_in);
     assert_eq!(opens(&mut world, eve, Mode::Join), "open tea: ");
@@ -321,7 +322,7 @@ fn whoever_is_put_out_before_he_comes_has_to_be_let_in_again() {
     let (mut world, [ann, _, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     let let_in = LetIn { room: tea(), whom: whom("eve") };
-    let out = "Kicked: ann put you out of tea (spam); only an op can let you in again";
+    let out = "Kicked: ann removed you from tea (spam); only a moderator can add you again";
     for _ in 0..2 {
         assert_eq!(does(&mut world, ann, &let_in), "done");
         assert_eq!(puts_out(&mut world, ann, "eve"), "done");
@@ -339,7 +340,8 @@ fn nobody_learns_of_a_closed_room_by_being_put_out_where_he_never_was() {
     let (mut world, [ann, _, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     assert_eq!(puts_out(&mut world, ann, "eve"), "Invalid: eve is not in tea");
-    let shut = "Forbidden: you may not go to tea; ask somebody there to let you in, or choose another name";
+    let shut =
+        "Forbidden: you may not go to tea; ask a moderator to add you, or choose another name";
     assert_eq!(opens(&mut world, eve, Mode::Join), shut);
 }
 
@@ -357,7 +359,7 @@ fn somebody_who_writes_without_ever_being_there_is_put_out() {
     assert_eq!(answer(&mut world, ann, |n| kick(n).into()), "done");
     assert_eq!(
         says(&mut world, cid, 2),
-        "Kicked: ann put you out of tea (spam); join it again first"
+        "Kicked: ann removed you from tea (spam); rejoin it first"
     );
 }
 
@@ -365,11 +367,11 @@ fn somebody_who_writes_without_ever_being_there_is_put_out() {
 fn a_room_is_handed_to_a_member_and_not_back_by_who_had_it() {
     let (mut world, [ann, bob, _]) = people();
     let to = |nick| HandOver { room: tea(), to: whom(nick) };
-    let no_member = "Invalid: eve is no member of tea; he has to join it first";
+    let no_member = "Invalid: eve is not a member of tea; they must join it first";
     assert_eq!(does(&mut world, ann, &to("eve")), no_member);
     assert_eq!(does(&mut world, ann, &to("bob")), "done");
     assert_eq!(world.heard(bob), ["ann makes bob founder"]);
-    assert_eq!(does(&mut world, ann, &to("ann")), "Forbidden: only the founder of tea may do that");
+    assert_eq!(does(&mut world, ann, &to("ann")), "Forbidden: only the founder of tea can do that");
     let rooms = world.replica.rooms();
     let ranks = ["ann", "bob"].map(|nick| rooms.rank(tea(), rooms.account(nick).unwrap()));
     assert_eq!(ranks, [Rank::Op, Rank::Founder]);
@@ -387,13 +389,10 @@ fn a_group_is_there_in_one_step_and_asked_for_again_it_is_the_same() {
     let members = rooms.members(room).filter_map(|account| rooms.nick(account));
     let members: BTreeSet<String> = members.collect();
     assert_eq!((members, rooms.count()), (["ann", "bob"].map(String::from).into(), 2));
-    assert_eq!(
-        does(&mut world, bob, &group),
-        "Invalid: a group begins with you and 1 to 30 others"
-    );
+    assert_eq!(does(&mut world, bob, &group), "Invalid: a group needs you and 1 to 30 other users");
     let taken = Group { name: Some("ann-bob".into()), people: vec![whom("ann")] };
     let refused = does(&mut world, eve, &taken);
-    assert_eq!(refused, "Conflict: ann-bob cannot be made; choose another name");
+    assert_eq!(refused, "Conflict: ann-bob can't be created; choose another name");
     assert_eq!(world.heard(eve), NOTHING);
 }
 
@@ -411,7 +410,7 @@ fn nobody_is_put_into_a_new_group_by_whom_he_ignores() {
         |people: &[&str]| Group { name: None, people: people.iter().copied().map(whom).collect() };
     assert_eq!(does(&mut world, ann, &with(&["bob"])), "open ann-bob: ");
     ignores_ann(&mut world, bob);
-    let no = "Forbidden: bob cannot be put into a group; ask him whether he wants to come, and let him in";
+    let no = "Forbidden: bob can't be added to a new group; ask them first, then invite them";
     assert_eq!(does(&mut world, ann, &with(&["eve", "bob"])), no);
     assert_eq!(does(&mut world, ann, &with(&["bob"])), "open ann-bob: ", "it is there");
     assert_eq!(does(&mut world, eve, &with(&["ann", "bob"])), "open eve-ann-bob: ");
@@ -481,7 +480,8 @@ fn nobody_joins_a_group_of_which_a_dying_server_told_no_more_than_that_it_is_the
     let mut other = having_heard_upto(RoomCreate::KIND, &world);
     other.link(1);
     let (eve, _) = other.guest("eve");
-    let shut = "Forbidden: you may not go to tea; ask somebody there to let you in, or choose another name";
+    let shut =
+        "Forbidden: you may not go to tea; ask a moderator to add you, or choose another name";
     assert_eq!(opens(&mut other, eve, Mode::Join), shut);
 }
 
@@ -546,7 +546,7 @@ fn whoever_registers_is_told_that_he_may_write_where_only_such_people_do() {
         Some(With::Room { silence, .. }) => silence,
         other => panic!("{other:?}"),
     };
-    assert_eq!(silence(&mut world), "only people who registered their names write in tea");
+    assert_eq!(silence(&mut world), "only registered users can post in tea");
     let (name, device) = ("bob".to_string(), "phone".to_string());
     let password = Secret::new("correct horse");
     assert_eq!(does(&mut world, bob, &register::Register { name, password, device }), "done");

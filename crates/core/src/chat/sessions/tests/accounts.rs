@@ -24,7 +24,7 @@ use crate::wire::frame::Frame;
 use crate::wire::session::{Attach, Item, Mode, Request, Welcome};
 
 pub(super) const PASSWORD: &str = "correct horse";
-const NO: &str = "there is nobody of that name with that password";
+const NO: &str = "wrong name or password";
 const DAY_MS: u64 = 86_400_000;
 
 pub(super) fn register(name: &str) -> impl FnOnce(u64) -> Request + use<> {
@@ -114,7 +114,7 @@ fn whoever_is_in_already_is_told_to_log_in_over_a_new_connection() {
     let (mut world, ann, _) = registered();
     let (name, device) = ("ann".to_string(), "phone".to_string());
     let login = Login { name, password: Secret::new(PASSWORD), device };
-    let no = "#2 Invalid: log in before the attach, on a new connection";
+    let no = "#2 Invalid: log in before attaching, on a new connection";
     assert_eq!(world.asks(ann, |n| asked(n, &login)), [no]);
 }
 
@@ -151,10 +151,10 @@ fn a_new_password_needs_the_old_one_and_ends_the_others() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     come_in(&mut world, &phone);
-    let no = "#3 Forbidden: that is not your password";
+    let no = "#3 Forbidden: wrong password";
     assert_eq!(world.asks(ann, change("wrong horse", "battery staple")), [no]);
     assert_eq!(world.asks(ann, change(PASSWORD, "battery staple")), ["token", "#4 done"]);
-    let why = "BadToken: the password of this account was changed; log in with the new one";
+    let why = "BadToken: this account's password was changed; log in with the new one";
     assert_eq!(world.heard(phone.0).last().map(String::as_str), Some(why));
     assert_eq!(log_in(&mut world, 2, "ann", PASSWORD).unwrap_err(), NO);
     assert!(log_in(&mut world, 2, "ann", "battery staple").is_ok());
@@ -171,7 +171,7 @@ fn a_device_is_listed_and_taken_back_and_needs_the_password_then() {
     assert_eq!(names, ["laptop", "phone"]);
     let device = listed.iter().find(|device| device.name == "phone").unwrap().id;
     assert_eq!(world.asks(ann, |n| asked(n, &TakeBack { device })), ["#4 done"]);
-    let why = "BadToken: this device was taken back; log in with the password";
+    let why = "BadToken: this device was taken back (logged out); log in with the password";
     assert_eq!(world.heard(phone.0).last().map(String::as_str), Some(why));
     assert_eq!(devices(&mut world, ann).len(), 1);
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
@@ -197,9 +197,12 @@ fn a_password_that_a_server_had_no_time_for_is_no_try() {
     world.left = 40;
     for _ in 0..20 {
         let told = log_in(&mut world, 2, "ann", PASSWORD).unwrap_err();
-        assert_eq!(told, "many people are logging in now");
+        assert_eq!(told, "too many users are logging in right now");
         let told = world.asks(ann, change(PASSWORD, "battery staple"));
-        assert!(told.last().unwrap().ends_with("many passwords are being checked"), "{told:?}");
+        assert!(
+            told.last().unwrap().ends_with("the server is busy checking passwords"),
+            "{told:?}"
+        );
         world.pass_ms(100);
     }
     assert!(log_in(&mut world, 2, "ann", PASSWORD).is_ok());
@@ -259,8 +262,8 @@ fn nobody_loses_his_name_to_another_guest_by_writing_it_in_other_letters() {
     let mut world = with_disk(Limits::default(), 1);
     let ((bob, of_bob), (_, other)) = (world.guest("bob"), world.guest("bob"));
     assert!(other.nick.starts_with("bob~"));
-    let no = "Conflict: somebody else waits for your name \"bob\", and would get it if you wrote it as \
-              \"Bob\"; register \"bob\" first";
+    let no = "Conflict: someone else is waiting for your name \"bob\" and would get it if you \
+              changed it to \"Bob\"; register \"bob\" first";
     assert_eq!(world.asks(bob, nick("Bob")), [format!("#1 {no}")]);
     assert_eq!(world.asks(bob, register("Bob")), [format!("#2 {no}")]);
     let again = world.attach(Attach { token: of_bob.token, ..guest("Bob") });
@@ -435,7 +438,7 @@ fn a_ban_keeps_new_accounts_from_that_address_out_whoever_has_registered() {
     world.asks(bob, |n| asked(n, &Ban { room, whom, sentence }));
     world.pass_ms(1);
     let told = [("eva", 2), ("cid", 3)].map(|(nick, from)| newcomer(&mut world, nick, from));
-    assert!(told[0].contains("somebody from your address was banned from tea"), "{told:?}");
+    assert!(told[0].contains("someone at your IP address was banned from tea"), "{told:?}");
     assert!(told[1].contains("open tea: "), "{told:?}");
 }
 

@@ -202,7 +202,7 @@ fn a_ban_that_is_made_again_for_another_reason_says_that_one() {
     }
     world.take(bob);
     let told: String = world.open(bob, "tea", Mode::Join).iter().map(show).collect();
-    assert!(told.ends_with("Kicked: ann banned you from tea for good (rude)"), "{told}");
+    assert!(told.ends_with("Kicked: ann banned you from tea permanently (rude)"), "{told}");
 }
 
 #[test]
@@ -261,7 +261,7 @@ fn a_join_that_is_repeated_after_a_kick_does_not_bring_him_back() {
         world.take(zoe);
         let told = world.asks(zoe, &joins).concat();
         let is_in = world.replica.rooms().is_member(RoomId::public("tea"), welcome.account);
-        assert_eq!((is_in, told.contains("ann put you out of tea")), (!is_named, is_named));
+        assert_eq!((is_in, told.contains("ann removed you from tea")), (!is_named, is_named));
     }
 }
 
@@ -277,7 +277,7 @@ fn a_member_who_asks_to_join_does_not_come_back_by_that_after_a_kick() {
     let zoe = world.again(&welcome, Vec::new());
     world.take(zoe);
     let told = world.asks(zoe, &joins).concat();
-    assert!(told.contains("ann put you out of tea"), "{told}");
+    assert!(told.contains("ann removed you from tea"), "{told}");
     let told: String = world.open(zoe, "tea", Mode::Join).iter().map(show).collect();
     assert!(told.contains("open tea"), "he asks anew: {told}");
 }
@@ -366,7 +366,7 @@ fn whoever_asks_again_to_make_a_room_is_told_if_somebody_else_made_it_first() {
     let earlier = Elsewhere::new(2).writes((earlier.kind(), earlier.encode()));
     world.give(Input::Frame(LinkId(2), earlier));
     let told = world.asks(ann, makes).concat();
-    assert!(told.contains("there is a room tea"), "{told}");
+    assert!(told.contains("a room named tea already exists"), "{told}");
 }
 
 #[test]
@@ -404,6 +404,6 @@ fn whoever_was_put_out_does_not_come_back_by_the_link_with_which_he_came() {
     world.take(zoe);
     for mid in [80, 81] {
         let told = world.asks(zoe, comes(mid)).concat();
-        assert!(told.contains("ann put you out of tea"), "{told}");
+        assert!(told.contains("ann removed you from tea"), "{told}");
     }
 }

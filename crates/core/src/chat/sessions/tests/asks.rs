@@ -70,14 +70,14 @@ fn every_text_that_somebody_sends_is_held_against_its_bound() {
     texts.remove("");
     let expected = [
         ("link", BTreeSet::from([18, 20, 31])),
-        ("link, password, device's name", BTreeSet::from([41])),
+        ("link, password, device name", BTreeSet::from([41])),
         (
             "name",
             BTreeSet::from([8, 10, 12, 23, 26, 27, 32, 42, 101, 102, 105, 106, 107, 108, 109]),
         ),
         ("name, name", BTreeSet::from([22, 104])),
         ("name, name, reason", BTreeSet::from([103])),
-        ("name, password, device's name", BTreeSet::from([13, 14])),
+        ("name, password, device name", BTreeSet::from([13, 14])),
         ("name, reason", BTreeSet::from([7])),
         ("password, password", BTreeSet::from([15])),
         ("reason", BTreeSet::from([5, 21])),

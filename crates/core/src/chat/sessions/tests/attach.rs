@@ -97,7 +97,7 @@ fn so_many_rooms_are_named_at_the_door_and_no_more() {
     let id = world.attach(Attach { rooms: rooms(256), ..guest("ann") });
     assert_eq!(world.welcome(id).rooms.len(), 256);
     let id = world.attach(Attach { rooms: rooms(257), ..guest("bob") });
-    let why = "Invalid: a session has at most 256 rooms open";
+    let why = "Invalid: a session can have at most 256 rooms open";
     assert_eq!(world.heard(id), [why]);
 }
 

@@ -83,7 +83,7 @@ fn those_who_wait_for_nothing_go_to_the_emptiest_server_until_it_is_even() {
     assert_eq!(others, Others::from([(2, 12), (3, 11)]));
     assert_eq!(live(&mut world, 300, &mut others), [], "it is even");
     let told = |words: &str| world.logged.iter().filter(|line| line.contains(words)).count();
-    assert_eq!((told("clearly more clients"), told("even again: 18 were asked")), (1, 1));
+    assert_eq!((told("far more clients"), told("balanced again: 18 were asked")), (1, 1));
 }
 
 #[test]

@@ -75,7 +75,7 @@ fn what_is_too_long_is_refused_before_it_waits() {
     let told = world.take(ann);
     assert_eq!(refused(&told), [a, b, c].map(|request| (request, Code::Invalid)));
     let Item::Refused(Refused { reason, .. }) = &*told[0] else { unreachable!() };
-    assert_eq!(reason, "the text has 100000 bytes; at most 16384 fit");
+    assert_eq!(reason, "the text is 100000 bytes long; the limit is 16384");
 }
 
 #[test]
@@ -230,7 +230,7 @@ fn a_request_marks_so_many_lines_and_no_more() {
         world.asks(ann, |n| Request::from(Mark { request: RequestId(n), shown })).concat()
     };
     assert_eq!(mark(MARKS_MAX), "#1 done");
-    assert_eq!(mark(MARKS_MAX + 1), "#2 Invalid: at most 512 marks fit a request");
+    assert_eq!(mark(MARKS_MAX + 1), "#2 Invalid: a request can contain at most 512 read markers");
 }
 
 #[test]

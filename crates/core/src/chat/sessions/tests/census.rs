@@ -15,7 +15,7 @@ fn the_owner_sees_who_there_is_and_which_rooms_and_nobody_else_does() {
     world.open(bob, "tea", Mode::Join);
     let people = PeopleOfCluster::People(AccountId::new(0));
     let told = ask(&mut world, bob, &people);
-    assert_eq!(told, "Forbidden: only the owner of this cluster may do that");
+    assert_eq!(told, "Forbidden: only the owner of this cluster can do that");
     let mut told = |what: PeopleOfCluster| {
         let request = world.request();
         world.ask(ann, kit::asked(request, Mid::default(), &what));

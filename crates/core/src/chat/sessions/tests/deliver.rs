@@ -306,7 +306,7 @@ fn reading_everything_again_goes_on_in_pieces_and_tells_its_end() {
     let verify = |n| Request::Verify(Plain { request: crate::types::id::RequestId(n) });
     assert_eq!(world.asks(ann, verify), NOTHING);
     let busy = world.asks(ann, verify);
-    assert!(busy[0].contains("is being verified already"), "{busy:?}");
+    assert!(busy[0].contains("is already being verified"), "{busy:?}");
     let events: u64 = disk.logs.values().map(|log| log.len() as u64).sum();
     let mut said = Vec::new();
     world.now.time = world.now.time + std::time::Duration::from_secs(1);
@@ -425,7 +425,7 @@ fn a_queue_is_filled_to_its_bound_and_its_overflow_is_told_to_the_operator() {
         }
         let events = world.heard(ann).iter().filter(|line| *line == "bob: hello").count();
         assert_eq!(events, shown);
-        let told = world.logged.iter().filter(|line| line.starts_with("a client takes less"));
+        let told = world.logged.iter().filter(|line| line.starts_with("slow client"));
         assert_eq!(told.count(), 1);
     }
 }

@@ -117,7 +117,7 @@ fn an_invitation_that_was_used_at_another_server_is_used() {
     assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
     passes_on(&world, &mut other);
     let told = at_closed_door(&mut other, "dan", Some(&secret));
-    assert!(told.starts_with("Forbidden: as many people as this invitation was for"), "{told}");
+    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
 }
 
 #[test]
@@ -136,6 +136,6 @@ fn whoever_left_a_private_room_that_somebody_else_had_made_first_is_shown_no_mor
     other.open(eve, "den", Mode::Watch);
     passes_on(&world, &mut other);
     assert_eq!(other.replica.rooms().founder(room), Some(second));
-    let out = "out of den: , it is by invitation, and somebody else made it first".to_string();
+    let out = "out of den: , the room is private, and someone else created it first".to_string();
     assert!(other.heard(eve).contains(&out));
 }

@@ -14,9 +14,12 @@ fn the_owner_frees_the_name_of_an_old_guest_who_is_gone() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     let free = FreeName { account: welcome.account };
-    assert!(ask(&mut world, ann, &free).starts_with("Forbidden: nobody owns this cluster yet"));
+    assert!(ask(&mut world, ann, &free).starts_with("Forbidden: this cluster has no owner yet"));
     assert_eq!(ask(&mut world, ann, &Own { secret: pass(0) }), "done");
-    assert_eq!(ask(&mut world, ann, &free), "Forbidden: bob is here, and keeps his name");
+    assert_eq!(
+        ask(&mut world, ann, &free),
+        "Forbidden: bob is online, so the name can't be released"
+    );
     world.give(Input::SessionDown(bob));
     world.pass_ms(60_000);
     assert_eq!(world.replica.rooms().account("bob"), Some(welcome.account));
@@ -73,5 +76,5 @@ fn no_name_is_freed_by_a_server_that_hears_too_few_others_to_say_who_is_here() {
     }
     world.pass_ms(60_000);
     let told = ask(&mut world, ann, &FreeName { account: welcome.account });
-    assert!(told.starts_with("NotReady: this server hears too few of the others"), "{told}");
+    assert!(told.starts_with("NotReady: this server can't reach enough other servers"), "{told}");
 }

@@ -74,10 +74,10 @@ fn an_invitation_into_a_room_opens_it_for_so_many_people() {
     assert_eq!(ask(&mut world, bob, &accept), "open tea: ");
     assert_eq!(ask(&mut world, bob, &accept), "open tea: ", "he counts once");
     let told = ask(&mut world, cid, &accept);
-    assert!(told.starts_with("Forbidden: as many people as this invitation was for"), "{told}");
+    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
     world.now.wall_ms += DAY_MS;
     let told = ask(&mut world, cid, &accept);
-    assert_eq!(told, "Forbidden: this invitation is over; ask for a new one");
+    assert_eq!(told, "Forbidden: this invitation has expired; ask for a new one");
 }
 
 #[test]
@@ -96,7 +96,10 @@ fn however_many_invitations_are_over_others_can_be_made() {
     };
     assert_eq!(invite_after(0, 0..1000), "done");
     let told = invite_after(DAY_MS, 1000..2000);
-    assert!(told.starts_with("Forbidden: 1000 invitations of yours are good now"), "{told}");
+    assert!(
+        told.starts_with("Forbidden: you have reached the limit of 1000 active invitations"),
+        "{told}"
+    );
 }
 
 #[test]
@@ -104,10 +107,7 @@ fn whom_the_owner_lets_invite_people_and_an_op_invites_to_his_room() {
     let (mut world, (ann, _), (bob, second)) = owned();
     let invites = Invite { room: None, until_ms: WALL_MS + DAY_MS, people: 1 };
     let told = ask(&mut world, bob, &invites);
-    assert!(
-        told.starts_with("Forbidden: only the owner of this cluster and his inviters"),
-        "{told}"
-    );
+    assert!(told.starts_with("Forbidden: only the owner and inviters"), "{told}");
     world.open(bob, "tea", Mode::Join);
     let to_tea = invite(&mut world, bob, Some(RoomId::public("tea")), 5);
     let told = at_closed_door(&mut world, "eve", Some(&to_tea));
@@ -134,7 +134,7 @@ fn a_link_lets_nobody_in_once_its_maker_may_not_invite_there() {
     let [cid, dan] = ["cid", "dan"].map(|nick| world.guest(nick).0);
     assert_eq!(ask(&mut world, cid, &to_tea), "open tea: ");
     role(&mut world, Rank::Member);
-    let over = "Forbidden: this invitation is not good any more; ask for a new one";
+    let over = "Forbidden: this invitation is no longer valid; ask for a new one";
     let told = [cid, dan].map(|id| ask(&mut world, id, &to_tea));
     assert_eq!(told, ["open tea: ", over], "whoever is in stays in");
     let office = |rank| Appoint { room: RoomId::cluster(), account: second, rank };
@@ -185,10 +185,11 @@ fn a_link_tells_nobody_who_was_put_out_what_its_room_is_called_by_now() {
     let ban = Ban { room, whom: Whom::Account(second), sentence };
     assert_eq!(ask(&mut world, ann, &ban), "done");
     assert_eq!(ask(&mut world, ann, &RenameRoom { room, name: "soup".into() }), "done");
-    let banned = "Kicked: you are banned from the room of this link; ask an op there to lift that";
+    let banned =
+        "Kicked: you are banned from the room this link is for; ask a moderator to lift the ban";
     assert_eq!(ask(&mut world, bob, &accept), banned);
     world.pass_ms(61_000);
-    let out = "Kicked: ann put you out of the room (spam); only an op can let you in again";
+    let out = "Kicked: ann removed you from the room (spam); only a moderator can add you again";
     assert_eq!(ask(&mut world, bob, &accept), out);
 }
 
@@ -202,7 +203,7 @@ fn whoever_was_put_out_comes_back_by_a_newer_link_and_by_no_older_one() {
     assert_eq!(ask(&mut world, ann, &close), "done");
     let (request, nick, reason) = (world.request(), "bob".into(), "spam".into());
     world.ask(ann, Request::from(Kick { request, room: "tea".into(), nick, reason }));
-    let out = "Kicked: ann put you out of the room (spam); only an op can let you in again";
+    let out = "Kicked: ann removed you from the room (spam); only a moderator can add you again";
     assert_eq!(ask(&mut world, bob, &older), out);
     let newer = UseInvitation { secret: invite(&mut world, ann, Some(room), 5) };
     assert_eq!(ask(&mut world, bob, &newer), "open tea: ");
@@ -229,7 +230,7 @@ fn whoever_is_banned_does_not_come_back_with_a_new_account_by_the_link_he_has() 
     );
     world.pass_ms(1);
     let told = come(&mut world, "eva");
-    assert!(told.starts_with("Forbidden: somebody from your address was banned"), "{told}");
+    assert!(told.starts_with("Forbidden: someone at your IP address was banned"), "{told}");
 }
 
 #[test]
@@ -259,10 +260,7 @@ fn an_invitation_for_one_lets_one_in_though_two_use_it_at_the_same_moment() {
     world.fsync = Fsync::WhenToldTo;
     let told = [(bob, 98), (cid, 99)].map(|(id, mid)| once(&mut world, id, mid, &accept));
     assert_eq!(told[0], "", "it is on its way to the disk");
-    assert!(
-        told[1].starts_with("Forbidden: as many people as this invitation was for"),
-        "{told:?}"
-    );
+    assert!(told[1].starts_with("Forbidden: this invitation has been used up"), "{told:?}");
 }
 
 #[test]
@@ -315,7 +313,10 @@ fn whoever_made_as_many_invitations_as_are_kept_has_somebody_else_make_the_next(
     fill(&mut world, (INVITATION, RoomId::cluster()), by, &ends_now, 9999);
     assert_eq!(ask(&mut world, ann, &invites(None)), "done", "none of them is good");
     let told = ask(&mut world, ann, &invites(None));
-    assert!(told.starts_with("Forbidden: you made 10000 invitations, as many as"), "{told}");
+    assert!(
+        told.starts_with("Forbidden: you have reached the limit of 10000 invitations"),
+        "{told}"
+    );
 }
 
 #[test]
@@ -325,7 +326,7 @@ fn however_many_invitations_ops_made_the_owner_invites_people() {
     let (all, by) = ((INVITATION, RoomId::cluster()), AccountId::new(9));
     fill(&mut world, all, by, &good_until(0), 100_000);
     let told = ask(&mut world, bob, &invites(Some(den())));
-    assert!(told.starts_with("Forbidden: 100000 invitations were made, as many as"), "{told}");
+    assert!(told.starts_with("Forbidden: the limit of 100000 room invitations"), "{told}");
     assert_eq!(ask(&mut world, ann, &invites(None)), "done");
 }
 
@@ -335,7 +336,7 @@ fn no_more_people_are_let_into_a_room_than_are_kept() {
     world.open(ann, "den", Mode::Join);
     fill(&mut world, (let_in::KEPT, den()), by, &[], 100_000);
     let told = ask(&mut world, ann, &LetIn { room: den(), whom: Whom::Account(bob) });
-    assert_eq!(told, "Forbidden: 100000 people were let in there, as many as are kept");
+    assert_eq!(told, "Forbidden: this room has reached the limit of 100000 invited users");
 }
 
 #[test]
@@ -347,7 +348,7 @@ fn a_group_begins_with_thirty_others_at_most() {
         let (name, people) = (Some("den".into()), others[..count].to_vec());
         ask(&mut world, ann, &Group { name, people })
     });
-    assert_eq!(told, ["Invalid: a group begins with you and 1 to 30 others", "open den: "]);
+    assert_eq!(told, ["Invalid: a group needs you and 1 to 30 other users", "open den: "]);
 }
 
 #[test]
@@ -361,7 +362,7 @@ fn only_a_group_of_exactly_these_people_is_the_one_that_is_meant() {
         ask(&mut world, ann, &Group { name: Some(name.into()), people })
     };
     assert_eq!([group("den", "bob"), group("den", "bob")], ["open den: "; 2]);
-    let taken =
-        ["den", "tea"].map(|name| format!("Conflict: {name} cannot be made; choose another name"));
+    let taken = ["den", "tea"]
+        .map(|name| format!("Conflict: {name} can't be created; choose another name"));
     assert_eq!([group("den", "eve"), group("tea", "bob")], taken);
 }

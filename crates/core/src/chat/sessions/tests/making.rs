@@ -15,14 +15,15 @@ fn rooms_are_bounded_in_all_and_for_each_founder() {
         world.open(ann, name, Mode::Join);
     }
     let said = world.asks(ann, open("three", 0, Mode::Join));
-    let why = "you made 2 rooms, as many as one may; let somebody else make it";
-    assert_eq!(said, [format!("#3 Forbidden: three is not made: {why}")]);
+    let why = "you have reached the limit of 2 rooms; ask someone else to create it";
+    assert_eq!(said, [format!("#3 Forbidden: can't create three: {why}")]);
     world.say(ann, room("three"), 1, "hello");
     assert_eq!(world.heard(ann).len(), 1);
     assert_eq!(world.asks(bob, open("three", 0, Mode::Join)), ["#5 open three: "]);
     let said = world.asks(bob, open("four", 0, Mode::Join));
-    let why = "there have been 3 rooms, as many as may be; whoever runs the servers can allow more";
-    assert_eq!(said, [format!("#6 Forbidden: four is not made: {why}")]);
+    let why =
+        "the cluster has reached the limit of 3 rooms; the server operator can raise the limit";
+    assert_eq!(said, [format!("#6 Forbidden: can't create four: {why}")]);
     assert_eq!(world.asks(bob, open("two", 0, Mode::Join)), ["#7 open two: "]);
 }
 
@@ -36,9 +37,10 @@ fn rooms_that_are_being_made_count_as_made() {
     }
     world.persist_all();
     let said = world.heard(ann);
-    let refused: Vec<&String> = said.iter().filter(|line| line.contains("is not made")).collect();
-    let why = "there have been 2 rooms, as many as may be; whoever runs the servers can allow more";
-    assert_eq!(refused, [&format!("#3 Forbidden: three is not made: {why}")]);
+    let refused: Vec<&String> = said.iter().filter(|line| line.contains("can't create")).collect();
+    let why =
+        "the cluster has reached the limit of 2 rooms; the server operator can raise the limit";
+    assert_eq!(refused, [&format!("#3 Forbidden: can't create three: {why}")]);
 }
 
 #[test]
@@ -52,5 +54,8 @@ fn of_two_who_make_a_room_at_the_same_moment_one_is_told_that_the_name_is_taken(
     }
     world.persist_all();
     let told = people.map(|id| world.heard(id).concat());
-    assert!(told[0].contains("done") && told[1].contains("there is a room tea"), "{told:?}");
+    assert!(
+        told[0].contains("done") && told[1].contains("a room named tea already exists"),
+        "{told:?}"
+    );
 }

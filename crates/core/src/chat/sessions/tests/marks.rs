@@ -80,6 +80,6 @@ fn that_no_person_reads_along_is_said_before_the_attach() {
     let (mut world, ann, _) = away();
     let said =
         world.asks(ann, |n| Request::Unattended(Plain { request: crate::types::id::RequestId(n) }));
-    assert_eq!(said, ["Protocol: that nobody reads along is said before the attach"]);
+    assert_eq!(said, ["Protocol: unattended mode must be requested before attaching"]);
     assert_eq!(world.closed, [ann]);
 }

@@ -77,7 +77,7 @@ fn a_retry_is_answered_and_appends_nothing_and_another_text_is_refused() {
     let events = world.written.len();
     assert_eq!(send(&mut world, ann, 1, "one", Level::Stored), ["#3 stored on 1"]);
     assert_eq!(send(&mut world, ann, 1, "one", Level::Replicated), NOTHING);
-    let other = "#5 Conflict: another message was sent under this id";
+    let other = "#5 Conflict: another message was already sent with this id";
     assert_eq!(send(&mut world, ann, 1, "two", Level::Stored), [other]);
     assert_eq!(world.written.len(), events);
     world.has(2, 0);
@@ -97,7 +97,7 @@ fn a_message_that_memory_forgot_is_looked_up_on_the_disk() {
     let events = world.written.len();
     let known = ["#6 stored on 1", "replicated: [1]"];
     assert_eq!(send(&mut world, ann, 1, "text 1", Level::Stored), known);
-    let other = "#7 Conflict: another message was sent under this id";
+    let other = "#7 Conflict: another message was already sent with this id";
     assert_eq!(send(&mut world, ann, 1, "other", Level::Stored), [other]);
     assert_eq!(world.written.len(), events);
     // One that the disk does not know either is new.
@@ -116,7 +116,7 @@ fn texts_and_ids_are_held_against_their_rules() {
         world.ask(ann, Request::Send(Send { request, to, mid, text, level }));
         world.heard(ann)
     };
-    let future = "BadMid: the message id's time is in the future: make it from the server's clock";
+    let future = "BadMid: the message id's time is in the future: use the server's clock";
     assert_eq!(request(&mut world, 2001, room("lobby")), [format!("#3 {future}")]);
     assert_eq!(request(&mut world, 2000, room("lobby")), ["ann: hello", "#4 stored on 1"]);
     let named = request(&mut world, 0, room("@bob"));
@@ -132,7 +132,10 @@ fn a_room_takes_so_many_messages_a_second_of_all() {
     for mid in 0..40 {
         for id in [ann, bob] {
             let said = send(&mut world, id, mid, "x", Level::Stored);
-            refused += said.iter().filter(|l| l.contains("too much is said in this room")).count();
+            refused += said
+                .iter()
+                .filter(|l| l.contains("this room is receiving too many messages"))
+                .count();
         }
     }
     // The second refusal of a session is for the place of its first.
@@ -149,11 +152,11 @@ fn a_message_refused_as_busy_keeps_its_place_before_those_after_it() {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
     let said = send(&mut world, ann, 3, "x", Level::Stored);
-    assert!(said[0].contains("too much is said in this room"), "{said:?}");
+    assert!(said[0].contains("this room is receiving too many messages"), "{said:?}");
     world.pass_ms(1500);
     world.take(ann);
     let said = send(&mut world, ann, 4, "x", Level::Stored);
-    assert!(said[0].contains("an earlier message of yours comes first"), "{said:?}");
+    assert!(said[0].contains("an earlier message of yours must be sent first"), "{said:?}");
     assert_eq!(send(&mut world, ann, 3, "x", Level::Stored), ["#5 replicated on 1"]);
     world.pass_ms(1500);
     world.take(ann);
@@ -215,7 +218,7 @@ fn a_server_whose_disk_or_clock_is_off_takes_no_messages() {
     assert_eq!(world.heard(ann), ["leave for s2 s3"]);
     world.give(Input::PersistFailed(token, "no space left".into()));
     assert_eq!(world.heard(ann), NOTHING, "said once");
-    let refused = "#3 Storage: this server's disk fails, it takes no writes";
+    let refused = "#3 Storage: this server's disk is failing, so it is not accepting writes";
     let request = world.request();
     let message = Send {
         request,
@@ -233,7 +236,7 @@ fn a_server_whose_disk_or_clock_is_off_takes_no_messages() {
 
     world.give(Input::Room(Err("full".into())));
     assert_eq!(world.heard(ann), ["leave for s2 s3"]);
-    let refused = "#5 Storage: this server's disk is full, it takes no writes";
+    let refused = "#5 Storage: this server's disk is full, so it is not accepting writes";
     assert_eq!(send(&mut world, ann, 4, "four", Level::Stored), [refused]);
 }
 
@@ -259,14 +262,14 @@ fn what_is_refused_as_busy_is_taken_in_its_order_whatever_was_refused_first() {
         let said = send(world, ann, mid, "x", Level::Stored);
         assert!(said[0].contains(why), "{mid}: {said:?}");
     };
-    busy(&mut world, 5, "too much is said in this room");
-    busy(&mut world, 4, "too much is said in this room");
-    busy(&mut world, 6, "an earlier message of yours comes first");
+    busy(&mut world, 5, "this room is receiving too many messages");
+    busy(&mut world, 4, "this room is receiving too many messages");
+    busy(&mut world, 6, "an earlier message of yours must be sent first");
     world.pass_ms(1500);
     world.take(ann);
     // There is room for one: it is the first.
-    busy(&mut world, 6, "an earlier message of yours comes first");
-    busy(&mut world, 5, "an earlier message of yours comes first");
+    busy(&mut world, 6, "an earlier message of yours must be sent first");
+    busy(&mut world, 5, "an earlier message of yours must be sent first");
     assert_eq!(send(&mut world, ann, 4, "x", Level::Stored), ["#8 replicated on 1"]);
 }
 
@@ -287,11 +290,11 @@ fn a_message_that_was_said_too_fast_keeps_its_place() {
         send(&mut world, ann, mid, "x", Level::Stored);
     }
     let said = send(&mut world, ann, 14, "x", Level::Stored);
-    assert!(said[0].contains("you ask too fast"), "{said:?}");
+    assert!(said[0].contains("too many requests; slow down"), "{said:?}");
     world.pass_ms(1500);
     world.take(ann);
     let said = send(&mut world, ann, 15, "x", Level::Stored);
-    assert!(said[0].contains("an earlier message of yours comes first"), "{said:?}");
+    assert!(said[0].contains("an earlier message of yours must be sent first"), "{said:?}");
 }
 
 #[test]
@@ -306,7 +309,7 @@ fn a_direct_message_is_the_same_when_its_text_is() {
     };
     assert_eq!(say("psst"), "#1 replicated on 1");
     assert_eq!(say("psst"), "#2 stored on 1");
-    assert_eq!(say("hey"), "#3 Conflict: another message was sent under this id");
+    assert_eq!(say("hey"), "#3 Conflict: another message was already sent with this id");
 }
 
 #[test]
@@ -331,7 +334,7 @@ fn a_message_below_what_its_room_keeps_has_expired() {
         crate::store::register::RegisterKey::Floor(crate::types::id::RoomId::public("lobby"));
     world.replica.chat.rooms.write_for_tests(lobby, floor);
     let said = send(&mut world, ann, 1, "late", Level::Stored);
-    assert_eq!(said, ["#2 Expired: the message is older than what this room keeps"]);
+    assert_eq!(said, ["#2 Expired: the message is older than this room's retention limit"]);
     world.pass_ms(1);
     world.take(ann);
     let request = world.say(ann, room("lobby"), 1, "now");
@@ -409,7 +412,7 @@ fn a_disk_that_cannot_be_read_is_told_to_who_asked() {
         let said = asks(ask, Rows::Failed("bad sector".into()));
         assert_eq!(said, "Storage: the disk could not be read: bad sector");
         let said = asks(ask, Rows::Counted(Count::begin(1, 0)));
-        assert_eq!(said, "Storage: the disk answered another question");
+        assert_eq!(said, "Storage: unexpected response from storage");
     }
 }
 
@@ -439,7 +442,7 @@ fn whoever_was_refused_as_busy_is_waited_for_three_seconds_longer_than_he_was_to
         world.take(ann);
         send(&mut world, ann, 4, "x", Level::Stored).concat()
     });
-    assert!(later[0].contains("an earlier message of yours comes first"), "{later:?}");
+    assert!(later[0].contains("an earlier message of yours must be sent first"), "{later:?}");
     assert_eq!(later[1], "#5 replicated on 1");
 }
 

@@ -98,10 +98,10 @@ fn a_renamed_room_goes_on_and_is_found_by_both_names() {
 #[test]
 fn only_ops_rename_a_room_and_never_to_the_name_of_another() {
     let (mut world, ann, bob) = tea(1);
-    let no = "Forbidden: only the founder and ops of tea may do that";
+    let no = "Forbidden: only moderators of tea can do that";
     assert_eq!(rename(&mut world, bob, "tea", "soup"), no);
     world.open(bob, "soup", Mode::Join);
-    let taken = "Conflict: there is a room SOUP; choose another name";
+    let taken = "Conflict: a room named SOUP already exists; choose another name";
     assert_eq!(rename(&mut world, ann, "tea", "SOUP"), taken);
     assert_eq!(rename(&mut world, ann, "tea", "TEA"), "done", "its own, in capitals");
 }
@@ -112,7 +112,7 @@ fn an_old_name_is_another_rooms_once_somebody_makes_that_one() {
     rename(&mut world, ann, "tea", "soup");
     assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done");
     assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done", "by himself");
-    let taken = "Conflict: there is a room tea; choose another name";
+    let taken = "Conflict: a room named tea already exists; choose another name";
     assert_eq!(asks(&mut world, ann, &MakeRoom { name: "tea".into() }), taken);
     let rooms = ["tea", "soup"].map(|name| world.replica.rooms().find(name));
     let tea = RoomId::public("tea");
@@ -152,7 +152,7 @@ fn a_deleted_room_is_closed_to_all_and_its_name_is_busy_for_a_moment() {
     let (mut world, ann, bob) = tea(1);
     assert_eq!(asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") }), "done");
     assert_eq!(world.heard(bob), ["out of tea: ann, the room was deleted"]);
-    let busy = "Forbidden: tea was deleted just now; another room can have its name in 7 s";
+    let busy = "Forbidden: tea was just deleted; its name can be reused in 7 s";
     let join = |n| {
         let (request, room) = (RequestId(n), "tea".into());
         Request::from(Open { request, room, last: 0, mode: Mode::Join })
@@ -286,8 +286,7 @@ fn of_a_room_that_is_not_here_is_said_which_server_may_know_it() {
     world.give(Input::LinkDown(LinkId(2)));
     world.take(ann);
     world.say(ann, room(&by_id(RoomId::new(9), "den")), 1, "psst");
-    let told =
-        "Unknown: this server knows no room den, and cannot reach s2, which may: try again later";
+    let told = "Unknown: this server has no record of room den, and cannot reach s2 to check: try again later";
     assert_eq!(answer(&world.heard(ann)), told);
 }
 
@@ -301,7 +300,7 @@ fn whoever_was_in_a_deleted_room_is_told_that_his_line_was_for_that_one() {
         world.say(id, room(&by_id(tea, "tea")), 1, "hello");
         answer(&world.heard(id)).to_owned()
     });
-    let deleted = "Expired: the room for which that was written is deleted";
+    let deleted = "Expired: the room this was meant for has been deleted";
     assert_eq!(told, [deleted, "Unknown: there is no such room"]);
 }
 
@@ -395,8 +394,7 @@ fn no_room_is_deleted_while_a_server_is_away() {
     let (mut world, ann, _) = tea(3);
     world.give(Input::LinkDown(LinkId(3)));
     let told = asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
-    let why = "Forbidden: a room is deleted while all servers are linked, and s3 cannot be reached; try \
-               again when it is back";
+    let why = "Forbidden: deleting a room needs all servers, and s3 cannot be reached; try again when it is back";
     assert_eq!(told, why);
     assert!(world.replica.rooms().find("tea").is_some());
 }
@@ -502,7 +500,7 @@ fn no_other_room_is_given_the_name_of_one_that_was_deleted_just_now() {
         world.take(ann);
         rename(&mut world, ann, "cup", "tea")
     });
-    let busy = "Forbidden: tea was deleted just now; another room can have its name in";
+    let busy = "Forbidden: tea was just deleted; its name can be reused in";
     assert_eq!(told, [format!("{busy} 7 s"), format!("{busy} 1 s"), "done".into()]);
 }
 

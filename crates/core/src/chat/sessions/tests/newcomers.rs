@@ -17,8 +17,7 @@ use crate::types::token::TokenKey;
 use crate::wire::session::{Mode, Request};
 
 /// What is told to whoever comes too late.
-const USED_UP: &str =
-    "Forbidden: as many people as this invitation was for have used it; ask for a new one";
+const USED_UP: &str = "Forbidden: this invitation has been used up; ask for a new one";
 
 /// What a newcomer is told at a door that lets no guests in.
 pub(super) fn at_closed_door(world: &mut World, nick: &str, shows: Option<&Secret>) -> String {
@@ -53,11 +52,11 @@ pub(super) fn newcomer(world: &mut World, link: &UseInvitation) -> SessionId {
 fn where_no_guests_come_in_an_invitation_lets_in_as_many_as_it_is_for() {
     let (mut world, (ann, _), _) = owned();
     let told = at_closed_door(&mut world, "eve", None);
-    assert!(told.starts_with("Forbidden: no guests come in here: log in"), "{told}");
+    assert!(told.starts_with("Forbidden: guests are not allowed here: log in"), "{told}");
     let secret = invite(&mut world, ann, None, 1);
     assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
     let told = at_closed_door(&mut world, "dan", Some(&secret));
-    assert!(told.starts_with("Forbidden: as many people as this invitation was for"), "{told}");
+    assert!(told.starts_with("Forbidden: this invitation has been used up"), "{told}");
     assert_eq!(world.guest("eve").1.nick, "eve", "other doors are open");
 }
 
@@ -68,11 +67,11 @@ fn where_no_guests_come_in_the_first_owner_does_by_his_link() {
     let (bob, _) = world.guest("bob");
     assert_eq!(ask(&mut world, bob, &Own { secret: pass(0) }), "done");
     let told = at_closed_door(&mut world, "cid", Some(&pass(0)));
-    assert!(told.starts_with("Forbidden: somebody opened this link before you"), "{told}");
+    assert!(told.starts_with("Forbidden: someone else opened this link first"), "{told}");
     let other = Pass { made_ms: WALL_MS + 5, number: 5 };
     let other = other.seal(&TokenKey::new([9; 32]), ClusterId::new(1));
     let told = at_closed_door(&mut world, "cid", Some(&other));
-    assert!(told.starts_with("Forbidden: no guests come in here"), "{told}");
+    assert!(told.starts_with("Forbidden: guests are not allowed here"), "{told}");
 }
 
 #[test]
@@ -88,9 +87,9 @@ fn whoever_has_an_invitation_that_is_not_known_here_is_told_which_server_may_kno
     let linked = told(&mut world);
     world.give(Input::LinkDown(LinkId(2)));
     let alone = told(&mut world);
-    let unknown = "Forbidden: this server knows no such invitation";
-    let copy = format!("{unknown}; copy all of the link, or ask for a new one");
-    let wait = format!("{unknown}, and cannot reach s2, which may: try again later");
+    let unknown = "Forbidden: this server has no record of that invitation";
+    let copy = format!("{unknown}; copy the whole link, or ask for a new one");
+    let wait = format!("{unknown}, and cannot reach s2 to check: try again later");
     assert_eq!([linked, alone], [[copy.clone(), copy], [wait.clone(), wait]]);
 }
 
@@ -103,7 +102,7 @@ fn a_link_into_a_room_lets_no_newcomers_in_once_its_maker_may_not_invite_them() 
     let secret = invite(&mut world, bob, Some(RoomId::public("tea")), 5);
     assert_eq!(at_closed_door(&mut world, "cid", Some(&secret)), "welcome cid");
     assert_eq!(ask(&mut world, ann, &office(Rank::Member)), "done");
-    let over = "Forbidden: this invitation is not good any more; ask for a new one";
+    let over = "Forbidden: this invitation is no longer valid; ask for a new one";
     assert_eq!(at_closed_door(&mut world, "eve", Some(&secret)), over);
 }
 

@@ -62,6 +62,6 @@ fn hands_over_after(owners: u64) -> String {
 #[test]
 fn a_cluster_is_handed_over_until_it_has_had_a_thousand_owners() {
     assert_eq!(hands_over_after(999), "done");
-    let full = "Forbidden: this cluster has had 1000 owners, as many as may be";
+    let full = "Forbidden: this cluster has reached the limit of 1000 owners";
     assert_eq!(hands_over_after(1000), full);
 }

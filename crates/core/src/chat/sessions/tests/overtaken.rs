@@ -65,7 +65,7 @@ fn what_somebody_else_has_undone_since_stays_so_though_it_is_asked_for_again() {
         world.take(next);
         let before = world.written.len();
         let told = world.asks(next, again).concat();
-        assert!(told.contains("somebody else has changed that since you asked"), "{told}");
+        assert!(told.contains("someone else changed that in the meantime"), "{told}");
         assert_eq!(world.written.len(), before, "{asks:?}");
         assert!(written(&mut world, ann, &asks) > 0, "she asks anew");
     }

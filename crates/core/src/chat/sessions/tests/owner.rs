@@ -67,7 +67,7 @@ pub(super) fn owned() -> (World, (SessionId, AccountId), (SessionId, AccountId))
 fn whoever_opens_the_link_first_owns_the_cluster_and_the_second_is_told_who_does() {
     let (mut world, (ann, _), (bob, _)) = owned();
     let told = ask(&mut world, bob, &Own { secret: pass(0) });
-    assert!(told.starts_with("Forbidden: ann opened a link before you, and owns"), "{told}");
+    assert!(told.starts_with("Forbidden: ann opened a link first and owns"), "{told}");
     assert_eq!(ask(&mut world, ann, &Own { secret: pass(0) }), "done", "he owns it already");
     assert_eq!(world.replica.owner().as_deref(), Some("ann"));
 }
@@ -77,7 +77,7 @@ fn a_newer_link_makes_another_owner_and_an_older_one_does_not() {
     let (mut world, (ann, _), (bob, _)) = owned();
     assert_eq!(ask(&mut world, bob, &Own { secret: pass(5) }), "done");
     let told = ask(&mut world, ann, &Own { secret: pass(4) });
-    assert!(told.starts_with("Forbidden: bob opened a link before you"), "{told}");
+    assert!(told.starts_with("Forbidden: bob opened a link first"), "{told}");
 }
 
 #[test]
@@ -103,10 +103,13 @@ fn a_link_is_good_for_a_day_and_in_its_own_cluster() {
     let other = Pass { made_ms: WALL_MS, number: 5 };
     let other = other.seal(&TokenKey::new([1; 32]), ClusterId::new(2));
     let told = ask(&mut world, ann, &Own { secret: other });
-    assert!(told.starts_with("Invalid: this link does not belong to this cluster"), "{told}");
+    assert!(
+        told.starts_with("Invalid: this link is incomplete or belongs to another cluster"),
+        "{told}"
+    );
     world.now.wall_ms += DAY_MS;
     let told = ask(&mut world, ann, &Own { secret: pass(0) });
-    assert!(told.starts_with("Forbidden: this link was good for a day"), "{told}");
+    assert!(told.starts_with("Forbidden: this link expired after a day"), "{told}");
 }
 
 #[test]
@@ -115,7 +118,7 @@ fn nobody_is_told_that_he_owns_the_cluster_before_the_other_servers_have_it() {
     world.link(2);
     let (ann, _) = world.guest("ann");
     let own = Own { secret: pass(0) };
-    let busy = "Busy for 200 ms: it is not on the disks of most servers yet";
+    let busy = "Busy for 200 ms: the change has not reached a majority of servers yet";
     assert_eq!([once(&mut world, ann, 9, &own), once(&mut world, ann, 9, &own)], [busy; 2]);
     world.has(2, 0);
     assert_eq!(once(&mut world, ann, 9, &own), "done");
@@ -127,7 +130,7 @@ fn a_server_that_hears_too_few_others_makes_no_owner() {
     world.pass_ms(1600);
     let (ann, _) = world.guest("ann");
     let told = ask(&mut world, ann, &Own { secret: pass(0) });
-    assert!(told.starts_with("NotReady: this server hears too few of the others"), "{told}");
+    assert!(told.starts_with("NotReady: this server can't reach enough other servers"), "{told}");
 }
 
 #[test]
@@ -136,7 +139,7 @@ fn the_cluster_is_handed_over_and_never_without_an_owner() {
     let cluster = RoomId::cluster();
     let appoint = |account, rank| Appoint { room: cluster, account, rank };
     let told = ask(&mut world, bob, &appoint(second, Rank::Founder));
-    assert_eq!(told, "Forbidden: only the owner of this cluster may do that");
+    assert_eq!(told, "Forbidden: only the owner of this cluster can do that");
     assert_eq!(ask(&mut world, ann, &appoint(first, Rank::Member)), "done");
     assert_eq!(world.replica.owner().as_deref(), Some("ann"), "nobody else is");
     assert_eq!(ask(&mut world, ann, &appoint(second, Rank::Founder)), "done");
@@ -153,13 +156,13 @@ fn the_owner_is_a_founder_of_every_room_that_he_may_know_of() {
     let close = |room| SetRoom { room, door: Some(Door::Invited), listing: None, writers: None };
     assert_eq!(ask(&mut world, bob, &close(den)), "done");
     let told = [den, tea].map(|room| ask(&mut world, ann, &DeleteRoom { room }));
-    let why = "Forbidden: there are people in den; you can delete it once they have left";
+    let why = "Forbidden: den still has members; you can delete it once they have left";
     assert_eq!(told, [why, "done"]);
     world.open(bob, "soup", Mode::Join);
     let sentence = Sentence::Banned { for_ms: 0, reason: String::new() };
     let ban = Ban { room: RoomId::public("soup"), whom: Whom::Account(first), sentence };
     let told = ask(&mut world, bob, &ban);
-    assert_eq!(told, "Forbidden: nobody can put the founder of a room out of it");
+    assert_eq!(told, "Forbidden: the founder of a room can't be removed from it");
 }
 
 #[test]
@@ -237,7 +240,7 @@ fn the_owner_is_shown_no_more_of_a_private_room_that_he_left_once_he_is_no_op_of
     world.asks(ann, |n| Request::from(leave(n)));
     world.open(ann, "den", Mode::Watch);
     role(&mut world, Rank::Member);
-    let out = "out of den: bob, you left it, and are no op of it any more";
+    let out = "out of den: bob, you left the room and are no longer its moderator";
     assert_eq!(world.heard(ann), ["bob makes ann member", out]);
 }
 
@@ -249,13 +252,13 @@ fn a_room_without_ops_gets_one_of_its_members_from_the_owner() {
     world.open(cid, "tea", Mode::Join);
     let appoint = |account| Appoint { room: RoomId::public("tea"), account, rank: Rank::Op };
     let told = ask(&mut world, ann, &appoint(welcome.account));
-    let why = "Forbidden: tea has its founder or an op in it, and they make others op; suspend those who lost \
-               their accounts first";
+    let why = "Forbidden: tea still has a moderator, who can appoint others; if they lost their \
+               account, suspend it first";
     assert_eq!(told, why);
     let gone = Suspend { account: second, term: Term::ForGood, reason: String::new() };
     assert_eq!(ask(&mut world, ann, &gone), "done");
     let told = ask(&mut world, ann, &appoint(first));
-    assert_eq!(told, "Invalid: ann is no member of tea; only a member becomes op there");
+    assert_eq!(told, "Invalid: ann is not a member of tea; only members can become moderators");
     assert_eq!(ask(&mut world, ann, &appoint(welcome.account)), "done");
     assert_eq!(world.replica.rooms().rank(RoomId::public("tea"), welcome.account), Rank::Op);
 }

@@ -366,11 +366,11 @@ fn settings_are_bounded_and_a_word_can_be_seen() {
         };
         told.iter().find_map(refused)
     };
-    let unseen = "a word has at least one character, and no control characters";
+    let unseen = "a highlight word can't be empty or contain control characters";
     assert_eq!(["", "a\nb"].map(|word| set(word.into()).unwrap()), [unseen; 2]);
-    assert_eq!(set("x".repeat(101)).unwrap(), "the word has 101 bytes; at most 100 fit");
+    assert_eq!(set("x".repeat(101)).unwrap(), "the word is 101 bytes long; the limit is 100");
     assert!((0..SETTINGS_MAX).all(|n| set(n.to_string()).is_none()));
-    let full = "you have 1000 settings; take one of them back first";
+    let full = "you have reached the limit of 1000 active settings; remove one first";
     assert_eq!(set("one more".into()).unwrap(), full);
     assert_eq!(set("7".into()), None, "that one is made");
 }

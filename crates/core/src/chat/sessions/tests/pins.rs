@@ -71,7 +71,7 @@ fn what_is_pinned_again_changes_nothing() {
 fn a_line_that_is_not_there_is_not_pinned() {
     let (mut world, (ann, author), _) = lobby(1);
     let written = world.written.len();
-    let why = "Unknown: lobby has no such line, or keeps it no longer; pin one that it shows";
+    let why = "Unknown: that message is not in lobby, or has expired; pin one from its history";
     let refused = [(author, 2), (AccountId::new(77), 1)]
         .map(|(author, line)| world.asks(ann, pin(author, line, Place::Up)).join(""));
     assert_eq!(refused, [format!("#4 {why}"), format!("#5 {why}")]);
@@ -132,14 +132,14 @@ fn a_change_that_is_repeated_after_a_server_died_undoes_nothing() {
 fn only_ops_pin_and_no_more_than_people_can_look_at() {
     let (mut world, (ann, author), bob) = lobby(PINS_MAX as u128);
     let refused = world.asks(bob, pin(author, 1, Place::Up));
-    assert_eq!(refused, ["#28 Forbidden: only the founder and ops of lobby may do that"]);
+    assert_eq!(refused, ["#28 Forbidden: only moderators of lobby can do that"]);
     for line in 1..=PINS_MAX {
         world.asks(ann, pin(author, line as u128, Place::Up));
         world.pass_ms(100);
     }
     let refused = world.asks(ann, pin(author, 99, Place::Up)).join("");
     assert!(
-        refused.ends_with("lobby has 25 pinned lines; take one of them down first"),
+        refused.ends_with("lobby has reached the limit of 25 pins; unpin a message first"),
         "{refused}"
     );
     world.pass_ms(1000);
@@ -159,7 +159,7 @@ fn no_more_lines_were_ever_pinned_than_are_kept_of_a_room() {
     let told = world.asks(ann, pin(author, 1, Place::Up));
     assert!(told.iter().any(|told| told.ends_with("done")), "{told:?}");
     let refused = world.asks(ann, pin(author, 2, Place::Up)).join("");
-    let why = "1000 lines of lobby have been pinned, as many as are kept; pin one of those again";
+    let why = "lobby has reached the limit of 1000 messages ever pinned; you can still pin one of those again";
     assert!(refused.ends_with(why), "{refused}");
     let again = world.asks(ann, pin(author, 1, Place::Down));
     assert!(again.iter().any(|told| told.ends_with("done")), "{again:?}");
@@ -177,7 +177,7 @@ fn pins_cost_as_many_entries_as_were_ever_pinned() {
     let mut told = || world.asks(bob, pins()).join("");
     let told = [told(), told(), told()];
     assert!(told[..2].iter().all(|told| told.contains("page")), "{told:?}");
-    assert!(told[2].contains("too many lists are asked for"), "{told:?}");
+    assert!(told[2].contains("too many list requests"), "{told:?}");
 }
 
 #[test]
@@ -188,6 +188,6 @@ fn a_request_of_a_newer_program_is_refused_and_the_session_goes_on() {
         Request::Feature(Asked { request, mid, number: u16::MAX, what: vec![1, 2, 3] })
     };
     let refused = world.asks(ann, newer).join("");
-    assert!(refused.contains("this server does not know that request"), "{refused}");
+    assert!(refused.contains("this server does not support that request"), "{refused}");
     assert_eq!(world.asks(ann, pins()), ["#4 page "]);
 }

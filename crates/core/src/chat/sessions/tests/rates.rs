@@ -87,7 +87,7 @@ fn whoever_is_refused_as_busy_is_told_when_to_come_again() {
         let told = world.take(bob);
         let [item] = told.as_slice() else { panic!("{told:?}") };
         let Item::Refused(refused) = &**item else { panic!("{item:?}") };
-        assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk is behind"));
+        assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
         assert!(refused.retry_ms > 0, "{refused:?}");
     }
 }

@@ -159,6 +159,6 @@ fn whoever_has_a_room_that_cannot_be_read_is_told_of_it_all_the_same() {
     world.read_done(Rows::Failed("bad sector".into()));
     let told = later(&mut world, id).concat();
     assert!(told.contains("lobby 0/0"), "{told}");
-    let is_logged = |line: &String| line.starts_with("could not read the last lines of");
+    let is_logged = |line: &String| line.starts_with("could not read the latest messages of");
     assert!(world.logged.iter().any(is_logged), "{:?}", world.logged);
 }

@@ -355,7 +355,7 @@ fn a_room_whose_floor_cannot_be_read_is_told_of_and_the_others_go_on() {
     world.pass_ms(HOUR_MS + 1000);
     assert_eq!(world.reads.len(), 1);
     world.read_done(Rows::Failed("bad sector".into()));
-    let told = world.logged.iter().filter(|line| line.starts_with("could not check what"));
+    let told = world.logged.iter().filter(|line| line.starts_with("could not apply retention in"));
     assert_eq!(told.count(), 1, "{:?}", world.logged);
     assert_eq!(world.reads.len(), 1, "the next room");
 }

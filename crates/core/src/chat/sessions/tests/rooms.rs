@@ -123,7 +123,7 @@ fn only_ops_kick_and_set_roles_and_policies() {
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Join);
     world.take(bob);
-    let no = "Forbidden: only the founder and ops of lobby may do that";
+    let no = "Forbidden: only moderators of lobby can do that";
     assert_eq!(world.asks(bob, kick("eve")), [format!("#4 {no}")]);
     assert_eq!(world.asks(bob, role("bob", Rank::Op)), [format!("#5 {no}")]);
     assert_eq!(world.asks(bob, keep(Retention::default())), [format!("#6 {no}")]);
@@ -133,18 +133,15 @@ fn only_ops_kick_and_set_roles_and_policies() {
     assert_eq!(world.heard(bob), ["ann makes bob op"]);
     assert_eq!(world.asks(bob, kick("eve")), ["bob kicks eve: enough", "#8 done"]);
     assert_eq!(world.heard(eve)[1..], ["bob kicks eve: enough", "out of Lobby: bob, enough"]);
-    let founder = "Invalid: the founder of a room stays its founder";
+    let founder = "Invalid: the founder's role can't be changed";
     assert_eq!(world.asks(bob, role("ann", Rank::Member)), [format!("#9 {founder}")]);
     assert_eq!(world.asks(bob, role("eve", Rank::Founder)), [format!("#10 {founder}")]);
-    let no_kick = "#11 Forbidden: nobody can put the founder of a room out of it";
+    let no_kick = "#11 Forbidden: the founder of a room can't be removed from it";
     assert_eq!(world.asks(bob, kick("ann")), [no_kick]);
-    let self_kick = "#12 Invalid: you cannot put yourself out; leave the room";
+    let self_kick = "#12 Invalid: you can't kick yourself; leave the room instead";
     assert_eq!(world.asks(bob, kick("bob")), [self_kick]);
     assert_eq!(world.asks(bob, kick("eve")), ["#13 done"], "she is out");
-    assert_eq!(
-        world.asks(bob, kick("nobody")),
-        ["#14 Unknown: nobody goes by the name \"nobody\""]
-    );
+    assert_eq!(world.asks(bob, kick("nobody")), ["#14 Unknown: no user is named \"nobody\""]);
     let lost = ["ann makes bob member", "#15 done"];
     world.take(ann);
     assert_eq!(world.asks(ann, role("bob", Rank::Member)), lost);
@@ -157,7 +154,7 @@ fn whoever_was_put_out_does_nothing_in_the_room_until_he_joins_again() {
     let (mut world, ann, bob) = lobby();
     assert_eq!(world.asks(ann, kick("bob")), ["ann kicks bob: enough", "#3 done"]);
     world.take(bob);
-    let out = "Kicked: ann put you out of lobby (enough); join it again first";
+    let out = "Kicked: ann removed you from lobby (enough); rejoin it first";
     world.say(bob, room("lobby"), 1, "hello");
     assert_eq!(world.heard(bob), [format!("#4 {out}")]);
     assert_eq!(world.asks(bob, topic("lobby", Some("tea"))), [format!("#5 {out}")]);
@@ -183,12 +180,12 @@ fn a_topic_is_set_by_anybody_who_was_not_put_out_and_is_bounded() {
     assert_eq!(world.asks(bob, topic("LOBBY", Some("tea"))), set);
     assert_eq!(world.heard(ann), ["bob sets the topic: tea"]);
     assert_eq!(world.asks(ann, topic("lobby", None)), ["#4 topic of Lobby: tea"]);
-    let unknown = "#5 Unknown: there is no room \"tea\"; join or say something in it to make it";
+    let unknown = "#5 Unknown: there is no room \"tea\"; join it or send a message to create it";
     assert_eq!(world.asks(ann, topic("tea", None)), [unknown]);
     let most = "x".repeat(TOPIC_BYTES_MAX);
     assert_eq!(world.asks(ann, topic("lobby", Some(&most))).len(), 2);
     let long = world.asks(ann, topic("lobby", Some(&format!("{most}x"))));
-    assert_eq!(long, ["#7 Invalid: the topic has 1025 bytes; at most 1024 fit"]);
+    assert_eq!(long, ["#7 Invalid: the topic is 1025 bytes long; the limit is 1024"]);
     let rooms = world.asks(bob, list);
     assert!(rooms.last().unwrap().ends_with(" 2 people 0 messages"), "{rooms:?}");
 }
@@ -206,7 +203,7 @@ fn a_name_has_one_holder_and_is_told_to_who_shares_a_room() {
     assert_eq!(world.asks(eve, nick("bob")), ["#7 named bob"], "it is free again");
     let long = "x".repeat(NICK_CHARS_MAX + 1);
     let said = world.asks(eve, nick(&long));
-    assert_eq!(said, ["#8 Invalid: the nick has 33 characters; at most 32 fit"]);
+    assert_eq!(said, ["#8 Invalid: the nick has 33 characters; the limit is 32"]);
 }
 
 #[test]
@@ -249,7 +246,7 @@ fn whoever_is_put_out_says_nothing_more_though_the_kick_is_not_on_the_disk_yet()
     world.fsync = Fsync::WhenToldTo;
     world.asks(ann, kick("bob"));
     world.say(bob, room("lobby"), 1, "but");
-    let why = "Kicked: ann put you out of Lobby (enough); join it again first";
+    let why = "Kicked: ann removed you from Lobby (enough); rejoin it first";
     assert_eq!(world.heard(bob), [format!("#4 {}", why.replace("Lobby", "lobby"))]);
     world.persist_all();
     assert_eq!(world.heard(bob), ["ann kicks bob: enough", "out of Lobby: ann, enough"]);
@@ -276,8 +273,8 @@ fn conversations_are_bounded_in_all_and_for_whoever_begins_them() {
         world.heard(from).pop().unwrap()
     };
     assert_eq!(say(&mut world, ann, "bob"), "#1 replicated on 1");
-    let refused = "Forbidden: you began 1 conversations here, as many as one may; whoever runs the servers can \
-                   allow more";
+    let refused = "Forbidden: you have reached the limit of 1 conversations started on this \
+                   server; the server operator can raise the limit";
     assert_eq!(say(&mut world, ann, "cid"), format!("#2 {refused}"));
     assert_eq!(say(&mut world, ann, "bob"), "#3 replicated on 1", "what was begun goes on");
     assert_eq!(say(&mut world, bob, "ann"), "#4 replicated on 1", "and is answered");
@@ -289,8 +286,8 @@ fn conversations_are_bounded_in_all_and_for_whoever_begins_them() {
     assert_eq!(say(&mut world, cid, "ann"), "#6 replicated on 1");
     assert_eq!(say(&mut world, ann, "cid"), "#7 replicated on 1");
     let (eve, _) = world.guest("eve");
-    let refused = "Forbidden: there are 3 conversations, as many as may be; whoever runs the servers can allow \
-                   more";
+    let refused = "Forbidden: the cluster has reached the limit of 3 conversations; the server \
+                   operator can raise the limit";
     assert_eq!(say(&mut world, eve, "bob"), format!("#8 {refused}"));
     assert_eq!(say(&mut world, cid, "bob"), "#9 replicated on 1");
 }
@@ -317,7 +314,7 @@ fn a_kick_on_its_way_to_the_disk_is_not_over_when_an_older_one_is_there() {
     world.take(eve);
     world.say(eve, room("lobby"), 2, "but");
     let told = world.heard(eve);
-    let why = "bob put you out of lobby (enough); join it again first";
+    let why = "bob removed you from lobby (enough); rejoin it first";
     assert!(told.iter().any(|told| told.ends_with(why)), "{told:?}");
     world.persist_all();
     assert!(!world.heard(ann).iter().any(|told| told == "eve: but"));
@@ -336,7 +333,7 @@ fn whoever_is_put_out_does_not_turn_it_into_his_own_going() {
     world.persist_all();
     world.heard(bob);
     let said = world.asks(bob, open("lobby", 0, Mode::Watch));
-    assert_eq!(said, ["#5 Kicked: ann put you out of lobby (enough); join it again first"]);
+    assert_eq!(said, ["#5 Kicked: ann removed you from lobby (enough); rejoin it first"]);
 }
 
 #[test]
@@ -344,11 +341,11 @@ fn a_session_says_who_it_is_once_and_first() {
     let mut world = with_disk(Limits::default(), 1);
     let nobody = world.session();
     let said = world.asks(nobody, who);
-    assert_eq!(said, ["Protocol: the first request is no attach"]);
+    assert_eq!(said, ["Protocol: the first request must be an attach"]);
     assert_eq!(world.closed, [nobody]);
     let (ann, _) = world.guest("ann");
     world.ask(ann, Request::Attach(guest("ann")));
-    assert_eq!(world.heard(ann), ["Protocol: a second attach"]);
+    assert_eq!(world.heard(ann), ["Protocol: this session is already attached"]);
     assert_eq!(world.closed, [nobody, ann]);
     assert_eq!(world.asks(ann, who), NOTHING, "nothing is taken from it any more");
     assert_eq!(world.replica.chat.presence.places(), 0);
@@ -362,7 +359,7 @@ fn nothing_but_a_way_in_is_asked_by_number_before_the_attach() {
         let (request, room) = (RequestId(n), "lobby".into());
         Who { request, room }.named(request, Mid::at(WALL_MS, 1))
     };
-    assert_eq!(world.asks(nobody, who), ["Protocol: the first request is no attach"]);
+    assert_eq!(world.asks(nobody, who), ["Protocol: the first request must be an attach"]);
     assert_eq!(world.closed, [nobody]);
 }
 
@@ -401,7 +398,7 @@ fn a_conversation_is_shown_to_both_and_to_nobody_else() {
     world.say(ann, crate::wire::session::Target::Nick("ann".into()), 2, "note");
     assert_eq!(world.heard(ann), ["ann to ann: note", "#4 replicated on 1"], "once");
     world.say(ann, crate::wire::session::Target::Nick("zoe".into()), 3, "hm");
-    assert_eq!(world.heard(ann), ["#5 Unknown: nobody goes by the name \"zoe\""]);
+    assert_eq!(world.heard(ann), ["#5 Unknown: no user is named \"zoe\""]);
     world.say(ann, account(NOBODY), 4, "hm");
     assert_eq!(world.heard(ann), ["#6 Unknown: there is no such account"]);
 }
@@ -432,7 +429,7 @@ fn a_kick_has_room_for_its_reason() {
         }
     };
     let long = world.asks(ann, reason(TOPIC_BYTES_MAX + 1));
-    assert_eq!(long, ["#3 Invalid: the reason has 1025 bytes; at most 1024 fit"]);
+    assert_eq!(long, ["#3 Invalid: the reason is 1025 bytes long; the limit is 1024"]);
     assert_eq!(world.asks(ann, reason(TOPIC_BYTES_MAX))[1], "#4 done");
     assert_eq!(world.heard(bob).len(), 2);
 }
@@ -457,7 +454,7 @@ fn a_kick_that_comes_with_the_joining_is_not_undone_by_it() {
     world.hears([kicked_elsewhere(of_bob.account, WALL_MS + 1000)]);
     world.persist_all();
     let said = world.heard(bob);
-    assert_eq!(said, ["#3 Kicked: ann put you out of lobby (enough); join it again first"]);
+    assert_eq!(said, ["#3 Kicked: ann removed you from lobby (enough); rejoin it first"]);
 }
 
 #[test]
@@ -492,7 +489,7 @@ fn a_kick_while_a_joined_room_is_read_again_is_not_undone_by_it() {
     let rows = disk.read(&world.reads[0].1);
     world.read_done(rows);
     let said = world.heard(two);
-    assert!(said[0].contains("Kicked: ann put you out of lobby"), "{said:?}");
+    assert!(said[0].contains("Kicked: ann removed you from lobby"), "{said:?}");
     assert!(world.reads.is_empty(), "{:?}", world.reads);
 }
 

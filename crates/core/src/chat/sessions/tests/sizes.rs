@@ -186,17 +186,17 @@ fn requests_count_for_what_they_take_in_memory_and_are_bounded_by_their_texts() 
 
     let said = |request: &Request| size::too_long(request).unwrap_or_default();
     assert_eq!(said(&send(target(256), 16_384)), "");
-    assert_eq!(said(&send(target(257), 1)), "the name has 257 bytes; at most 256 fit");
+    assert_eq!(said(&send(target(257), 1)), "the name is 257 bytes long; the limit is 256");
     let nick = Target::Nick("n".repeat(257));
-    assert_eq!(said(&send(nick, 1)), "the name has 257 bytes; at most 256 fit");
-    assert_eq!(said(&send(target(1), 16_385)), "the text has 16385 bytes; at most 16384 fit");
+    assert_eq!(said(&send(nick, 1)), "the name is 257 bytes long; the limit is 256");
+    assert_eq!(said(&send(target(1), 16_385)), "the text is 16385 bytes long; the limit is 16384");
     assert_eq!(said(&send(Target::Account(AccountId::new(1)), 1)), "");
     let kick = |reason: usize| {
         let (room, nick, reason) = ("r".into(), "n".into(), "x".repeat(reason));
         Request::from(Kick { request: REQUEST, room, nick, reason })
     };
     assert_eq!(said(&kick(1024)), "");
-    assert_eq!(said(&kick(1025)), "the reason has 1025 bytes; at most 1024 fit");
+    assert_eq!(said(&kick(1025)), "the reason is 1025 bytes long; the limit is 1024");
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn what_is_asked_by_number_counts_for_its_body_which_is_bounded() {
     };
     assert_eq!(size::bytes(&newer(300)), size::bytes(&newer(0)) + 300);
     assert_eq!(size::too_long(&newer(4096)), None);
-    let why = "the request has 4097 bytes; at most 4096 fit".to_string();
+    let why = "the request is 4097 bytes long; the limit is 4096".to_string();
     assert_eq!(size::too_long(&newer(4097)), Some(why));
 }
 

@@ -13,7 +13,7 @@ fn a_suspended_account_is_out_at_once_and_comes_back_when_that_is_over() {
     let (cid, welcome) = world.guest("cid");
     let suspend = |account, term| Suspend { account, term, reason: "spam".into() };
     let told = ask(&mut world, ann, &suspend(first, Term::ForGood));
-    assert!(told.starts_with("Forbidden: the owner of a cluster cannot be suspended"), "{told}");
+    assert!(told.starts_with("Forbidden: the owner can't be suspended"), "{told}");
     let until = Term::Until(WALL_MS + DAY_MS);
     assert_eq!(ask(&mut world, ann, &suspend(welcome.account, until)), "done");
     let why = "Forbidden: your account is suspended for 24 hours: spam";
@@ -35,7 +35,7 @@ fn nobody_who_is_suspended_is_given_the_right_to_invite() {
     assert_eq!(ask(&mut world, ann, &suspend), "done");
     let appoint = Appoint { room: RoomId::cluster(), account: second, rank: Rank::Op };
     let told = ask(&mut world, ann, &appoint);
-    assert_eq!(told, "Forbidden: bob is suspended; end that first");
+    assert_eq!(told, "Forbidden: bob is suspended; lift the suspension first");
 }
 
 #[test]

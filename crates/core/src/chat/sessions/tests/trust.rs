@@ -306,7 +306,7 @@ fn an_own_event_that_others_would_not_take_is_not_made() {
     let about = (RoomId::new(1), AccountId::new(1), crate::types::id::Mid::new(1));
     let before = world.replica.broadcast().next_seq();
     let why = world.replica.node.append(world.now, Hlc::default(), about, &body).unwrap_err();
-    assert!(why.contains("at most 17408 fit"), "{why}");
+    assert!(why.contains("the limit is 17408"), "{why}");
     assert!(world.replica.broadcast().next_seq() <= before + 1, "but for the boot");
 }
 

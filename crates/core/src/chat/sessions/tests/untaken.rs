@@ -136,7 +136,7 @@ fn those_who_take_no_answers_are_cut_off_many_at_once_and_not_each_on_its_own() 
         world.ask(id, Request::Ping(Plain { request }));
     }
     // Whenever an eighth more was told.
-    let ten = "cut off 10 clients that do not read: too much waits for clients";
+    let ten = "disconnected 10 clients that are not reading: send queues are full";
     assert_eq!(world.logged[1..], [ten; 3], "{:?}", world.logged);
 }
 

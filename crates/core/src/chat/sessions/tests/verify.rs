@@ -145,21 +145,21 @@ fn lines_that_were_erased_excuse_the_room_they_were_in_and_no_other() {
 fn a_disk_that_answers_another_question_proves_nothing() {
     let (mut world, ann) = counting();
     world.read_done(Rows::Counted(Count::begin(1, 0)));
-    let why = "the disk answered another question".to_string();
+    let why = "unexpected response from storage".to_string();
     assert_eq!(verdict(&mut world, ann), Some(Some(why)));
 }
 
 #[test]
 fn damage_is_told_with_the_room_that_it_is_in_only_if_everybody_sees_that_room() {
     let (den, person) = (RoomId::public("den"), AccountId::new(1));
-    let hidden = "something in a room that is not public is not what was written";
+    let hidden = "data in a non-public room is corrupt";
     for room in [lobby(), den, RoomId::direct(person, AccountId::new(2))] {
         let (mut world, ann) = counting();
         world.open(ann, "den", Mode::Join);
         let close = SetRoom { room: den, door: Some(Door::Invited), listing: None, writers: None };
         let request = world.request();
         world.ask(ann, crate::kit::asked(request, Mid::at(WALL_MS, 1), &close));
-        let damage = format!("room {room} has no event for its line 7");
+        let damage = format!("room {room} has no event for its timeline entry 7");
         piece(&mut world, Piece { damage: Some(damage.clone()), ..Piece::default() });
         let told = if room == lobby() { damage } else { hidden.to_string() };
         assert_eq!(verdict(&mut world, ann), Some(Some(told)));

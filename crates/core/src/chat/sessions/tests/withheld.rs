@@ -168,7 +168,8 @@ fn whoever_is_put_out_while_a_page_is_read_for_him_does_not_get_it() {
     world.give(Input::Frame(LinkId(3), ban));
     let rows = disk.read(&world.reads[0].1);
     world.read_done(rows);
-    let refused = format!("#{} Kicked: an op banned you from the room for good (spam)", request.0);
+    let refused =
+        format!("#{} Kicked: a moderator banned you from the room permanently (spam)", request.0);
     assert_eq!(world.heard(bob), ["out of tea: cid, spam".to_string(), refused]);
 }
 

@@ -183,7 +183,7 @@ fn a_link_too_slow_for_what_is_pushed_is_told_so_and_pushed_nothing_more() {
     world.say();
     let lines = [
         "to s2 s3: events s1 3..3, 0 hops",
-        "log Info: s3 takes less than is pushed to it",
+        "log Info: slow peer s3",
         "drop the Live queue of s3",
         "to s3: lagging",
     ];

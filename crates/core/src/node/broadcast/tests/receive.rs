@@ -87,11 +87,11 @@ fn events_that_cannot_be_are_a_breach() {
     };
     let mut world = World::linked(&config(2));
     let mut refusal = |frame| world.refusal(2, frame).unwrap_or_default();
-    let placeless = "events without a place in their log";
+    let placeless = "events with an invalid log position";
     assert_eq!(refusal(frame(0, &[0])), placeless);
     assert_eq!(refusal(frame(1, &[])), placeless);
     assert_eq!(refusal(frame(u64::MAX, &[u64::MAX])), placeless);
-    let holed = "events with a hole in their numbers";
+    let holed = "events with a gap in their sequence numbers";
     assert_eq!(refusal(frame(1, &[1, 3])), holed);
     assert_eq!(refusal(frame(1, &[2, 3])), holed);
     let sized = |bytes| {

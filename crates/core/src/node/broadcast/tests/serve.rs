@@ -38,7 +38,7 @@ fn what_is_in_memory_is_given_as_asked() {
     world.frame(2, want(9, 1, 1, Push::Start));
     assert_eq!(world.turn(), NOTHING, "of a log that nobody knows here");
     let refusal = world.refusal(2, want(1, 0, 1, Push::Start));
-    assert_eq!(refusal.as_deref(), Some("a want from event 0; events are counted from 1"));
+    assert_eq!(refusal.as_deref(), Some("a request for event 0; events are numbered from 1"));
 }
 
 #[test]
