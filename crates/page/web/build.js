@@ -117,7 +117,7 @@ async function build_worker() {
   const is_of_live = (path) => path.startsWith("/live");
   const { outputFiles } = await build({
     ...common,
-    entryPoints: ["src/worker.ts"],
+    entryPoints: ["src/service-worker/worker.ts"],
     format: "iife",
     define: {
       BUILD: JSON.stringify(all.digest("hex").slice(0, 8)),

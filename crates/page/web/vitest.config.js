@@ -2,7 +2,7 @@ import { defineConfig } from "vitest/config";
 
 export default defineConfig({
   test: {
-    globalSetup: "src/app/tests/chromium.ts",
+    globalSetup: "src/dev/launch-chromium.ts",
     // This holds on two cores, too: tests in a browser wait half of their time.
     maxWorkers: 2,
     // Browsers are slow while much else is going on.

@@ -3,22 +3,22 @@
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Action, Snapshot } from "../types";
-import { useBack } from "./back";
-import { Box } from "./box";
-import { call, isToBeAsked, showCalls } from "./calls";
-import { Crowd } from "./crowd";
-import { Head } from "./head";
-import { useKeyboard, useKeys, useMedia, useOutage, useTick } from "./hooks";
-import type { Do } from "./keys";
-import { List } from "./list";
-import { Log } from "./log";
-import { allCalls } from "./news";
-import { Offer, Trouble } from "./notices";
-import { type Open, Opened } from "./opened";
-import { own } from "./own";
-import { Pane } from "./pane";
-import { PasswordOffer } from "./password-offer";
-import type { Talk } from "./talk";
+import { useBack } from "./input/back-button";
+import { Box } from "./composer/composer";
+import { call, isToBeAsked, showCalls } from "./notifications";
+import { Crowd } from "./layout/member-list";
+import { Head } from "./layout/conversation-header";
+import { useKeyboard, useKeys, useMedia, useOutage, useTick } from "./util/hooks";
+import type { Do } from "./input/shortcuts";
+import { List } from "./layout/sidebar";
+import { Log } from "./timeline/timeline";
+import { allCalls } from "./util/unread-counts";
+import { Offer, Trouble } from "./layout/banners";
+import { type Open, Opened } from "./dialogs/active-dialog";
+import { own } from "./local-settings";
+import { Pane } from "./timeline/message-window";
+import { PasswordOffer } from "./auth/password-reminder";
+import type { Talk } from "./chat-session";
 
 interface Props {
   talk: Talk;

@@ -2,19 +2,19 @@
 
 import "./app.css";
 import { render } from "preact";
-import { keep_page } from "../offline";
-import { type Coming, Session } from "../session";
+import { keep_page } from "../service-worker/register";
+import { type Coming, Session } from "../session/session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
-import { guardComposition } from "./composition";
-import { Enter, NameTaken } from "./enter";
-import { areGuestsOut } from "./guests";
-import { Invitation } from "./invitation";
-import { type Link, letsIn, linkOf } from "./links";
-import { onLogout, own } from "./own";
-import { requestPersistentStorage } from "./password-offer";
-import { type ResetLink, ResetScreen, resetLinkOf } from "./reset";
-import { type Talk, keyOf } from "./talk";
+import { guardComposition } from "./input/ime-guard";
+import { Enter, NameTaken } from "./auth/login-screen";
+import { areGuestsOut } from "./auth/guest-policy";
+import { Invitation } from "./auth/invitation-screen";
+import { type Link, letsIn, linkOf } from "./util/links";
+import { onLogout, own } from "./local-settings";
+import { requestPersistentStorage } from "./auth/password-reminder";
+import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
+import { type Talk, keyOf } from "./chat-session";
 
 /** A person waits at the door until a server has let him in. After this long he is told why none does. */
 const PATIENCE_MS = 5000;

@@ -2,9 +2,9 @@
 
 import "./live.css";
 import { render } from "preact";
-import { Page } from "./page";
-import { Source } from "./source";
-import { Story } from "./story";
+import { Page } from "./dashboard";
+import { Source } from "./status-client";
+import { Story } from "./cluster-history";
 
 const EVERY_MS = 1000;
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Action } from "../../types";
-import { acts, site } from "./kit";
+import { acts, site } from "./helpers";
 
 const chatty = await site();
 

@@ -1,7 +1,7 @@
 // What all dialogs have in common: the close button, and Back.
 
 import { expect, test } from "vitest";
-import { PHONE, site } from "./kit";
+import { PHONE, site } from "./helpers";
 
 const chatty = await site();
 

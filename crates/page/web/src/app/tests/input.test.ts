@@ -2,7 +2,7 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { acts, box, drawn, PHONE, site, texts } from "./kit";
+import { acts, box, drawn, PHONE, site, texts } from "./helpers";
 
 const chatty = await site();
 

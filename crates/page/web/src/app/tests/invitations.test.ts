@@ -2,8 +2,8 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import type { Preview } from "../invitation";
-import { acts, heading, site } from "./kit";
+import type { Preview } from "../auth/invitation-screen";
+import { acts, heading, site } from "./helpers";
 
 const chatty = await site();
 

@@ -1,7 +1,7 @@
 // Finding, joining and creating rooms, and moving between them.
 
 import { expect, test } from "vitest";
-import { acts, drawn, heading, hear, log, PHONE, site } from "./kit";
+import { acts, drawn, heading, hear, log, PHONE, site } from "./helpers";
 
 const chatty = await site();
 

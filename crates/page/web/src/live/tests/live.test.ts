@@ -1,9 +1,9 @@
 // What the page of the cluster says, and that it sees a server go.
 
 import { afterAll, expect, test } from "vitest";
-import { type Site, site } from "../../app/tests/browser";
+import { type Site, site } from "../../dev/test-site";
 import { type Status, verdictOf } from "../status";
-import { Story } from "../story";
+import { Story } from "../cluster-history";
 
 const NAMES = ["s1", "s2", "s3"];
 

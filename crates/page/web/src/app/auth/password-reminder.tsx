@@ -1,0 +1,40 @@
+// Protects guests from losing their account, which exists only in this browser's storage.
+
+import { useEffect, useState } from "preact/hooks";
+import { own } from "../local-settings";
+
+/** How long "Not now" lasts. Safari deletes a site's storage after seven days without a visit. */
+const SNOOZE_MS = 3 * 86_400_000;
+
+/** Asks the browser not to evict this site's storage. It may ask the user, and it may refuse. */
+export function requestPersistentStorage(): void {
+  // The API is missing outside secure contexts.
+  if ("storage" in navigator) navigator.storage.persist().catch(() => undefined);
+}
+
+/** Shown to a guest after their first message, or as soon as they own the chat. */
+export function PasswordOffer({ isOwner, onAccept }: { isOwner: boolean; onAccept: () => void }) {
+  const [isSnoozed, setSnoozed] = useState(() => Date.now() - own.passwordSnoozedAt < SNOOZE_MS);
+  useEffect(requestPersistentStorage, []);
+  if (isSnoozed) return null;
+  return (
+    <section class="notice" aria-label="Password reminder">
+      <p role="status">
+        {isOwner ? "You own this chat, but your account" : "Your account"} exists only in this browser. Set a
+        password so you don't lose it.
+      </p>
+      <button class="strong" onClick={onAccept}>
+        Set a password
+      </button>
+      <button
+        class="quiet"
+        onClick={() => {
+          own.passwordSnoozedAt = Date.now();
+          setSnoozed(true);
+        }}
+      >
+        Not now
+      </button>
+    </section>
+  );
+}

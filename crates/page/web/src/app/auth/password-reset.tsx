@@ -1,0 +1,177 @@
+// Password resets: the screen that a reset link opens, and the owner's button that makes such a link.
+
+import { createPortal } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ConfirmButton } from "../components/confirm";
+import { CopyLink } from "../dialogs/invite";
+import { webLinkOf } from "../util/links";
+import { Mark } from "../components/cluster-logo";
+import { Sheet } from "../components/dialog";
+import type { Talk } from "../chat-session";
+
+/** The alphabet of link secrets, five bits for each character. */
+const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
+/** A secret holds the length of a name, the name, and this many more bytes. */
+const TAIL_BYTES = 32;
+
+export interface ResetLink {
+  secret: string;
+  /** Whose password it resets, or null if the link is incomplete. */
+  name: string | null;
+}
+
+/** Reads `#reset/SECRET`. Returns null for any other fragment. */
+export function resetLinkOf(hash: string): ResetLink | null {
+  const secret = /^#reset\/(.*)$/.exec(hash)?.[1]?.toLowerCase();
+  if (secret === undefined) return null;
+  const digits = Array.from(secret, (letter) => ALPHABET.indexOf(letter));
+  const bits = digits.map((digit) => digit.toString(2).padStart(5, "0")).join("");
+  const [length = 0, ...rest] = (bits.match(/.{8}/g) ?? []).map((byte) => parseInt(byte, 2));
+  const isComplete = !digits.includes(-1) && rest.length === length + TAIL_BYTES;
+  return {
+    secret,
+    name: isComplete ? new TextDecoder().decode(new Uint8Array(rest.slice(0, length))) : null,
+  };
+}
+
+interface ScreenProps {
+  name: string | null;
+  /** The name of the account that this browser has used, if any. */
+  current: string;
+  /** Sets the password. While no server can, `report` is called with the reason. */
+  reset: (password: string, report: (why: string) => void) => Promise<void>;
+  cancel: () => void;
+}
+
+export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
+  const [password, setPassword] = useState("");
+  const [repeated, setRepeated] = useState("");
+  const [isPending, setPending] = useState(false);
+  const [error, setError] = useState("");
+  const first = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => first.current?.focus(), []);
+  const submit = (event: Event) => {
+    event.preventDefault();
+    if (isPending) return;
+    if (password !== repeated) {
+      setError("The passwords don't match.");
+      return;
+    }
+    setPending(true);
+    setError("");
+    reset(password, setError).catch((failure: unknown) => {
+      setError(failure instanceof Error ? failure.message : String(failure));
+      setPending(false);
+    });
+  };
+  return (
+    <main class="enter">
+      <form onSubmit={submit}>
+        <Mark />
+        <h1>Reset your password</h1>
+        {name === null ? (
+          <p role="alert">This link is incomplete. Copy all of it, or ask the owner for a new one.</p>
+        ) : (
+          <>
+            <p>
+              Choose a new password for{" "}
+              <b>
+                <bdi>{name}</bdi>
+              </b>
+              , with at least 8 characters. All other devices will be logged out.
+            </p>
+            {current !== "" && current.toLowerCase() !== name.toLowerCase() && (
+              <p class="warm">
+                This logs <bdi>{current}</bdi> out of this browser. If that is a guest account, it will be
+                lost.
+              </p>
+            )}
+            {/* Tells password managers whose password this is. */}
+            <input type="text" value={name} autocomplete="username" hidden readOnly />
+            <label>
+              <small>New password</small>
+              <input
+                type="password"
+                ref={first}
+                value={password}
+                onInput={(event) => setPassword(event.currentTarget.value)}
+                required
+                autocomplete="new-password"
+              />
+            </label>
+            <label>
+              <small>Repeat the password</small>
+              <input
+                type="password"
+                value={repeated}
+                onInput={(event) => setRepeated(event.currentTarget.value)}
+                required
+                autocomplete="new-password"
+                enterkeyhint="go"
+              />
+            </label>
+            <button class="strong" aria-disabled={isPending}>
+              {isPending ? "Saving…" : "Set password"}
+            </button>
+          </>
+        )}
+        {error && (
+          <p class="warm" role="alert">
+            {error}
+          </p>
+        )}
+        <button type="button" class="link" onClick={cancel}>
+          Cancel
+        </button>
+      </form>
+    </main>
+  );
+}
+
+/** Asks for confirmation, makes a reset link for a user, and shows it. For the owner. */
+export function ResetButton({ talk, account, nick }: { talk: Talk; account: string; nick: string }) {
+  const [isShown, setShown] = useState(false);
+  return (
+    <>
+      <ConfirmButton
+        label="Reset password…"
+        title={`Reset the password of ${nick}?`}
+        action="Create reset link"
+        onConfirm={() => {
+          talk.act({ account: { create_reset_link: account } });
+          setShown(true);
+        }}
+      >
+        Whoever opens the link chooses a new password and takes over the account, and all its devices are
+        logged out. <bdi>{nick}</bdi> will see that you made the link. Any earlier reset link stops working.
+      </ConfirmButton>
+      {isShown && <CreatedLink talk={talk} nick={nick} onClose={() => setShown(false)} />}
+    </>
+  );
+}
+
+function CreatedLink({ talk, nick, onClose }: { talk: Talk; nick: string; onClose: () => void }) {
+  const { reset_links: links, status } = talk.affairs();
+  const link = webLinkOf(links) ?? links[0];
+  // Outside the parent dialog, so that its styles don't apply.
+  return createPortal(
+    <Sheet name="Password reset link" look="middle invite" onClose={onClose}>
+      <h2>Password reset link</h2>
+      {link !== undefined ? (
+        <>
+          <p>
+            Send this link to <bdi>{nick}</bdi> privately. It works once, for a day.
+          </p>
+          <CopyLink link={link} label="Reset link" />
+        </>
+      ) : typeof status === "object" ? (
+        <p class="warm" role="alert">
+          {status.failed}
+        </p>
+      ) : (
+        <p>Creating link…</p>
+      )}
+    </Sheet>,
+    document.body,
+  );
+}

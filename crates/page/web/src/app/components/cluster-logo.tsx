@@ -1,0 +1,49 @@
+// The mark is the cluster itself: a dot for each server, filled while it lives, ringed where one is, hollow when it
+// is gone.
+
+import type { ServerStatus } from "../../types";
+
+/** With more dots than this, the mark would tell nothing. */
+const DOTS = 9;
+
+const placeholders = (is_up: boolean): ServerStatus[] =>
+  ["s1", "s2", "s3"].map((name) => ({ name, is_up, is_current: false }));
+
+/** What the dots say, in words. */
+export function wordsOf(servers: ServerStatus[]): string {
+  if (!servers.some((server) => server.is_up)) return "not connected to any server";
+  const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
+  const mine = servers.find((server) => server.is_current);
+  const up = gone.length
+    ? `${gone.join(", ")} ${gone.length > 1 ? "are" : "is"} down`
+    : `all ${String(servers.length)} servers are up`;
+  return mine ? `${up}; connected to ${mine.name}` : up;
+}
+
+/** Without `servers` it is the logo. An empty list means that no server has answered yet. */
+export function Mark({ servers }: { servers?: ServerStatus[] }) {
+  const seen = (servers?.length ? servers : placeholders(!servers)).slice(0, DOTS);
+  const size = seen.length > 5 ? 3.2 : 4.4;
+  const dots = seen.map((server, at) => {
+    const turn = (at / seen.length) * 2 * Math.PI;
+    return { server, x: 20 + 12.7 * Math.sin(turn), y: 20 - 12.7 * Math.cos(turn) };
+  });
+  const path = dots.map(({ x, y }, at) => `${at ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
+  const words = servers ? wordsOf(servers) : "";
+  return (
+    <svg
+      class="mark"
+      viewBox="0 0 40 40"
+      {...(words ? { role: "img", "aria-label": words } : { "aria-hidden": "true" })}
+    >
+      {words && <title>{words}</title>}
+      <path d={`${path}z`} />
+      {dots.map(({ server, x, y }) => (
+        <g key={server.name}>
+          <circle class={server.is_up ? "up" : "gone"} cx={x} cy={y} r={size} />
+          {server.is_current && <circle class="mine" cx={x} cy={y} r={size + 3.2} />}
+        </g>
+      ))}
+    </svg>
+  );
+}

@@ -1,0 +1,64 @@
+// Asks before an action that can't be undone. The question opens on top of whatever dialog is open.
+
+import { type ComponentChildren, createPortal } from "preact";
+import { useState } from "preact/hooks";
+import { Sheet } from "./dialog";
+
+interface Question {
+  /** The heading, which also names the dialog: "Delete deck?" */
+  title: string;
+  /** The label of the confirming button: "Delete room". */
+  action: string;
+  /** What will happen, in a sentence or two. */
+  children: ComponentChildren;
+  onConfirm: () => void;
+}
+
+/** The confirmation dialog. `onClose` is called whatever the answer is. Cancel has the focus, so a stray Enter is safe. */
+export function Confirm({ title, action, children, onConfirm, onClose }: Question & { onClose: () => void }) {
+  // Outside the parent dialog, so that its styles and forms don't apply.
+  return createPortal(
+    <Sheet name={title} look="middle confirm" role="alertdialog" onClose={onClose}>
+      <h2>{title}</h2>
+      <p>{children}</p>
+      <div class="answers">
+        <button type="button" class="plain" autofocus onClick={onClose}>
+          Cancel
+        </button>
+        <button
+          type="button"
+          class="strong danger"
+          onClick={(event) => {
+            // The second half of a double click on the button that opened this.
+            if (event.detail > 1) return;
+            onClose();
+            onConfirm();
+          }}
+        >
+          {action}
+        </button>
+      </div>
+    </Sheet>,
+    document.body,
+  );
+}
+
+interface ButtonProps extends Question {
+  /** The button's own label. By default it is `action` with an ellipsis. */
+  label?: string;
+  /** The button's class. */
+  look?: string;
+}
+
+/** A button that asks before it calls `onConfirm`. */
+export function ConfirmButton({ label, look = "warm", ...question }: ButtonProps) {
+  const [isAsking, setAsking] = useState(false);
+  return (
+    <>
+      <button type="button" class={look} aria-haspopup="dialog" onClick={() => setAsking(true)}>
+        {label ?? `${question.action}…`}
+      </button>
+      {isAsking && <Confirm {...question} onClose={() => setAsking(false)} />}
+    </>
+  );
+}

@@ -1,0 +1,215 @@
+// My account: a guest keeps it with a password. Everybody else sees where he is logged in, and can end that.
+
+import { useEffect, useState } from "preact/hooks";
+import type { DeviceSummary } from "../../types";
+import { ConfirmButton } from "../components/confirm";
+import { ForgotPassword } from "../auth/login-screen";
+import { Field, Settle } from "../components/request-form";
+import { Sheet } from "../components/dialog";
+import type { Talk } from "../chat-session";
+import { dayOf, minuteOf } from "../util/time-format";
+
+/** Why somebody opened this, and what he has typed for it already. */
+export interface Wish {
+  to: "register" | "log_in" | "change";
+  /** Empty, if he keeps the name he has. */
+  name: string;
+  password: string;
+}
+
+/** Trailing spaces are part of a password, but a line break that was pasted with it is not. */
+const firstLine = (pasted: string) => pasted.replace(/[\r\n].*/s, "");
+
+/** If a password is begun in the box, this takes it over, so that nobody sees it: `/login ann `. */
+export function wishOf(typed: string): Wish | null {
+  const present = /^\s*\/pass(?:word|wd)?\s+(.*)$/is.exec(typed)?.[1];
+  if (present !== undefined) return { to: "change", name: "", password: firstLine(present) };
+  const found = /^\s*\/(register|signup|login|signin)\s+@?(\S+)\s+(.*)$/is.exec(typed);
+  if (!found) return null;
+  const [, command = "", name = "", password = ""] = found;
+  return { to: /in$/i.test(command) ? "log_in" : "register", name, password: firstLine(password) };
+}
+
+interface Props {
+  talk: Talk;
+  me: string;
+  now: number;
+  wish: Wish | undefined;
+  /** Forgets the account in this browser. */
+  leave: () => void;
+  onClose: () => void;
+}
+
+export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
+  useEffect(() => talk.act({ account: "load_account" }), [talk]);
+  const { devices, resets } = talk.affairs();
+  const login = wish?.to === "log_in" ? wish : undefined;
+  // This may be begun before it is known whether the account has a password.
+  const change = wish?.to === "change" ? wish : undefined;
+  return (
+    <Sheet name="My account" look="middle" onClose={onClose}>
+      <h2>My account</h2>
+      {devices.length > 0 && (
+        <>
+          <p>
+            You are registered as <bdi>{me}</bdi>. You can log in from any device.
+          </p>
+          {resets.map(({ by, at_ms: at }) => (
+            <p key={at} class="warm">
+              Your password was reset with a link from <bdi>{by}</bdi>: {dayOf(at, now)}, {minuteOf(at)}.
+            </p>
+          ))}
+          <Devices talk={talk} devices={devices} now={now} />
+        </>
+      )}
+      {(devices.length > 0 || change) && <ChangePassword talk={talk} me={me} given={change?.password} />}
+      {!devices.length && !login && !change && (
+        <Keep talk={talk} name={wish?.name ?? me} given={wish?.password ?? ""} />
+      )}
+      <details open={login !== undefined}>
+        <summary>Log in to another account</summary>
+        {!devices.length && (
+          <p>Your guest account has no password, so you will lose it if you log in to another one.</p>
+        )}
+        <LogIn talk={talk} wish={login} onDone={onClose} />
+      </details>
+      {devices.length > 0 ? (
+        <button class="link" onClick={leave}>
+          Log out of this browser
+        </button>
+      ) : (
+        <ConfirmButton
+          label="Log out of this browser…"
+          look="link"
+          title="Log out without a password?"
+          action="Log out"
+          onConfirm={leave}
+        >
+          Without a password you can't log in again, and you lose your rooms and direct messages. Only the
+          owner of this chat could restore your account. To keep it, cancel and set a password first.
+        </ConfirmButton>
+      )}
+    </Sheet>
+  );
+}
+
+function Keep({ talk, name: known, given }: { talk: Talk; name: string; given: string }) {
+  // A name with a mark was given because the name itself is somebody else's. It cannot be kept.
+  const [name, setName] = useState(known.includes("~") ? "" : known);
+  const [password, setPassword] = useState(given);
+  return (
+    <>
+      <p>
+        You are a guest, so your account exists only in this browser. Set a password to reserve your nickname
+        and log in from any device.
+      </p>
+      <Settle
+        talk={talk}
+        does="Register"
+        affair={() => (name.trim() && password ? { register: [name.trim(), password] } : null)}
+      >
+        <Field name="Nickname" value={name} set={setName} fill="username" />
+        <Field
+          name="New password (at least 8 characters)"
+          type="password"
+          value={password}
+          set={setPassword}
+          fill="new-password"
+          isFirst={name !== ""}
+        />
+      </Settle>
+    </>
+  );
+}
+
+function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onDone: () => void }) {
+  const [name, setName] = useState(wish?.name ?? "");
+  const [password, setPassword] = useState(wish?.password ?? "");
+  return (
+    <Settle
+      talk={talk}
+      does="Log in"
+      affair={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
+      onDone={onDone}
+    >
+      <Field name="Account nickname" value={name} set={setName} fill="username" />
+      <Field
+        name="Password"
+        type="password"
+        value={password}
+        set={setPassword}
+        fill="current-password"
+        isFirst={wish !== undefined}
+      />
+    </Settle>
+  );
+}
+
+function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[]; now: number }) {
+  return (
+    <>
+      <h3>Logged-in devices</h3>
+      <ul class="rows">
+        {devices.map((device) => (
+          <li key={device.id}>
+            <bdi>{device.name}</bdi>
+            <small>
+              since {dayOf(device.since_ms, now)}, {minuteOf(device.since_ms)}
+            </small>
+            {device.is_current ? (
+              <small>this device</small>
+            ) : (
+              <button class="link" onClick={() => talk.act({ account: { revoke_device: device.id } })}>
+                Log out
+              </button>
+            )}
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+interface ChangeProps {
+  talk: Talk;
+  me: string;
+  /** What was already typed of the present one. */
+  given: string | undefined;
+}
+
+function ChangePassword({ talk, me, given }: ChangeProps) {
+  const [old, setOld] = useState(given ?? "");
+  const [next, setNext] = useState("");
+  const [isChanged, setChanged] = useState(false);
+  return (
+    <details open={given !== undefined}>
+      <summary>Change password</summary>
+      <Settle
+        talk={talk}
+        does="Save password"
+        affair={() => (old && next ? { change_password: [old, next] } : null)}
+        onDone={() => {
+          setOld("");
+          setNext("");
+          setChanged(true);
+        }}
+      >
+        {/* Tells whoever keeps passwords whose it is. */}
+        <input type="text" value={me} autocomplete="username" hidden readOnly />
+        <Field
+          name="Current password"
+          type="password"
+          value={old}
+          set={setOld}
+          fill="current-password"
+          isFirst={given !== undefined}
+        />
+        <Field name="New password" type="password" value={next} set={setNext} fill="new-password" />
+      </Settle>
+      <ForgotPassword />
+      {isChanged && (
+        <p role="status">Password changed. Your other devices must log in again with the new password.</p>
+      )}
+    </details>
+  );
+}

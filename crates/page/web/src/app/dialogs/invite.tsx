@@ -1,0 +1,221 @@
+// The "Invite people" dialog: creates a link, and lists and revokes the active invitations.
+
+import "./invite.css";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
+import { ConfirmButton } from "../components/confirm";
+import { webLinkOf } from "../util/links";
+import { Field, Settle } from "../components/request-form";
+import { Sheet } from "../components/dialog";
+import type { Talk } from "../chat-session";
+import { dayOf } from "../util/time-format";
+
+/** The most invitations that are drawn at once. */
+const SHOWN_MAX = 100;
+/** The servers' limit for one invitation. */
+const PEOPLE_MAX = 10_000;
+
+interface Props {
+  talk: Talk;
+  screen: Snapshot;
+  /** Whether the link leads to the active room by default. */
+  toRoom: boolean;
+  onClose: () => void;
+}
+
+export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
+  const { chat, active } = screen;
+  const [isCreated, setCreated] = useState(false);
+  const [isRoomChosen, setRoomChosen] = useState(toRoom);
+  const [people, setPeople] = useState("5");
+  useEffect(() => talk.act({ account: "load_invitations" }), [talk]);
+  const { links, created_invitation: created, invitations } = talk.affairs();
+  const moderated =
+    active && "room" in active.id && active.role !== "member"
+      ? { id: active.id.room, name: active.name }
+      : null;
+  const room = isRoomChosen || !chat.can_invite ? moderated : null;
+  const link = isCreated ? webLinkOf(links) : undefined;
+  const submit = (): AccountAction => ({ invite: [room?.id ?? null, Number(people)] });
+
+  return (
+    <Sheet name="Invite people" look="middle invite" onClose={onClose}>
+      <h2>Invite people</h2>
+      {!chat.can_invite && !talk.allowsGuests() && (
+        <p>
+          Only the owner and people chosen by the owner can invite newcomers.
+          {room && " Your link works for people who already have an account."}
+        </p>
+      )}
+      {link ? (
+        <>
+          <p>
+            This link works for {count(Number(people))} and expires in a week.
+            {room && (
+              <>
+                {" "}
+                It adds them to <bdi>{room.name}</bdi>.
+              </>
+            )}{" "}
+            Copy it now: it can't be shown again.
+          </p>
+          <CopyLink link={link} />
+          <button class="link" onClick={() => setCreated(false)}>
+            Create another link
+          </button>
+        </>
+      ) : chat.can_invite || room ? (
+        <Settle talk={talk} does="Create link" affair={submit} onDone={() => setCreated(true)}>
+          <label>
+            <small>Number of people</small>
+            <input
+              type="number"
+              required
+              min={1}
+              max={PEOPLE_MAX}
+              value={people}
+              onInput={(event) => setPeople(event.currentTarget.value)}
+            />
+          </label>
+          {moderated && (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={room !== null}
+                disabled={!chat.can_invite}
+                onChange={(event) => setRoomChosen(event.currentTarget.checked)}
+              />
+              <span>
+                Add them to <bdi>{moderated.name}</bdi>
+              </span>
+            </label>
+          )}
+        </Settle>
+      ) : (
+        talk.allowsGuests() && (
+          <>
+            <p>Anyone who opens this link can join.</p>
+            <CopyLink link={`${location.origin}/`} />
+          </>
+        )
+      )}
+      <ActiveInvitations
+        talk={talk}
+        invitations={invitations}
+        now={screen.clock_ms}
+        createdId={link && created?.id}
+        onRevoked={(id) => (id === null || id === created?.id) && setCreated(false)}
+      />
+    </Sheet>
+  );
+}
+
+const count = (people: number) => (people === 1 ? "1 person" : `${String(people)} people`);
+
+export function CopyLink({ link, label = "Invitation link" }: { link: string; label?: string }) {
+  const [isCopied, setCopied] = useState(false);
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => field.current?.select(), []);
+  const copy = () =>
+    navigator.clipboard.writeText(link).then(
+      () => setCopied(true),
+      // Without permission to use the clipboard, the user can still copy the selected text.
+      () => field.current?.select(),
+    );
+  return (
+    <div class="copy">
+      <input
+        aria-label={label}
+        value={link}
+        readOnly
+        ref={field}
+        onFocus={(event) => event.currentTarget.select()}
+      />
+      <button class="strong" aria-live="polite" onClick={() => void copy()}>
+        {isCopied ? "Copied" : "Copy link"}
+      </button>
+    </div>
+  );
+}
+
+interface ListProps {
+  talk: Talk;
+  invitations: InvitationSummary[];
+  now: number;
+  /** The ID of the link that the dialog shows. */
+  createdId: string | undefined;
+  /** Called with the ID that is being revoked, or with null if that may be any. */
+  onRevoked: (id: string | null) => void;
+}
+
+function ActiveInvitations({ talk, invitations, now, createdId, onRevoked }: ListProps) {
+  const [pasted, setPasted] = useState("");
+  const [isRevoking, setRevoking] = useState(false);
+  const status = isRevoking ? talk.affairs().status : "idle";
+  useEffect(() => {
+    if (status === "done") setRevoking(false);
+  }, [status]);
+  const revoke = (id: string | null) => {
+    setRevoking(true);
+    talk.act({ account: id === null ? "revoke_all_invitations" : { revoke_invitation: id } });
+    onRevoked(id);
+  };
+  if (invitations.length === 0) return null;
+  return (
+    <section aria-labelledby="active-invitations">
+      <h3 id="active-invitations">Active invitations</h3>
+      <ul>
+        {invitations.slice(0, SHOWN_MAX).map((invitation) => (
+          <li key={invitation.id}>
+            <div>
+              <span>
+                From <bdi>{invitation.creator}</bdi>
+                {invitation.has_room && (
+                  <>
+                    {" "}
+                    to <bdi>{invitation.room ?? "a private room"}</bdi>
+                  </>
+                )}
+                {invitation.id === createdId && " (the link above)"}
+              </span>
+              <small>
+                {invitation.used} of {invitation.people} used · expires {dayOf(invitation.expires_ms, now)}
+              </small>
+            </div>
+            <ConfirmButton
+              label="Revoke"
+              title="Revoke this invitation?"
+              action="Revoke invitation"
+              onConfirm={() => revoke(invitation.id)}
+            >
+              Its link stops working permanently. People who have already joined stay.
+            </ConfirmButton>
+          </li>
+        ))}
+      </ul>
+      {invitations.length > SHOWN_MAX && <p>And {invitations.length - SHOWN_MAX} more.</p>}
+      {typeof status === "object" && (
+        <p class="warm" role="alert">
+          {status.failed}
+        </p>
+      )}
+      <details>
+        <summary>More ways to revoke</summary>
+        <Settle
+          talk={talk}
+          does="Revoke pasted link"
+          affair={() => (pasted.trim() ? { revoke_invitation: pasted } : null)}
+          onDone={() => {
+            setPasted("");
+            onRevoked(null);
+          }}
+        >
+          <Field name="Paste a link" value={pasted} set={setPasted} />
+        </Settle>
+        <ConfirmButton title="Revoke all invitations?" action="Revoke all" onConfirm={() => revoke(null)}>
+          Every link in this list stops working permanently. People who have already joined stay.
+        </ConfirmButton>
+      </details>
+    </section>
+  );
+}

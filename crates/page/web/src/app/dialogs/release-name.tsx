@@ -1,0 +1,37 @@
+// The owner's button that lets others use the name of a guest who doesn't come back.
+
+import { useEffect, useState } from "preact/hooks";
+import { ConfirmButton } from "../components/confirm";
+import type { Talk } from "../chat-session";
+
+interface Props {
+  talk: Talk;
+  account: string;
+  nick: string;
+  /** If this is given, the button waits for the result and shows an error itself. */
+  onDone?: () => void;
+}
+
+export function ReleaseName({ talk, account, nick, onDone }: Props) {
+  const [isSent, setSent] = useState(false);
+  const status = isSent && onDone ? talk.affairs().status : "idle";
+  useEffect(() => {
+    if (status === "done") onDone?.();
+  }, [status]);
+  const release = () => {
+    setSent(true);
+    talk.act({ account: { release_name: account } });
+  };
+  return (
+    <>
+      <ConfirmButton title={`Release the name ${nick}?`} action="Release name" onConfirm={release}>
+        Anyone can then take this name. Do this only for a guest who won't come back.
+      </ConfirmButton>
+      {typeof status === "object" && (
+        <p class="warm" role="alert">
+          {status.failed}
+        </p>
+      )}
+    </>
+  );
+}

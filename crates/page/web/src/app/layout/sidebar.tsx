@@ -1,0 +1,141 @@
+// The list: rooms, then people, each with its number of new lines.
+
+import type { ConversationId, ConversationSummary, Snapshot } from "../../types";
+import { Icon } from "../components/icon";
+import { labelOf } from "../input/shortcuts";
+import { Face } from "../timeline/message-row";
+import { Mark } from "../components/cluster-logo";
+import { countOf } from "../util/unread-counts";
+import { useRover } from "../input/roving-focus";
+import { keyOf } from "../chat-session";
+
+interface Props {
+  screen: Snapshot;
+  go: (conv: ConversationId) => void;
+  jump: () => void;
+  browse: () => void;
+  invite: () => void;
+  /** Lets the owner name the chat. */
+  rename: () => void;
+  /** Opens what concerns oneself. */
+  me: (beside: Element) => void;
+}
+
+export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
+  const { conversations: list, servers, chat } = screen;
+  const name = <b dir="auto">{chat.name ?? "chatty"}</b>;
+  const front = list.find((entry) => entry.is_active);
+  const rover = useRover(
+    list.map((entry) => keyOf(entry.id)),
+    front && keyOf(front.id),
+  );
+  const mine = servers.find((server) => server.is_current);
+  const part = (kind: "room" | "person", heading: string, action: string, onAction: () => void) => (
+    <section>
+      <h2 id={`list-${kind}`}>{heading}</h2>
+      <ul aria-labelledby={`list-${kind}`}>
+        {list.map(
+          (entry, at) =>
+            kind in entry.id && (
+              <li key={keyOf(entry.id)}>
+                <Row entry={entry} nth={at + 1} go={go} row={rover.row(keyOf(entry.id))} />
+              </li>
+            ),
+        )}
+      </ul>
+      <button class="action" onClick={onAction} aria-haspopup="dialog">
+        <Icon name="plus" />
+        {action}
+      </button>
+    </section>
+  );
+  return (
+    <nav class="list" aria-label="Conversations">
+      <header>
+        <Mark servers={servers} />
+        {chat.is_owner ? (
+          <button onClick={rename} aria-haspopup="dialog" title="Rename the chat">
+            {name}
+            <Icon name="edit" />
+            <span class="unseen"> Rename the chat</span>
+          </button>
+        ) : (
+          name
+        )}
+        {mine && <small>{mine.name}</small>}
+      </header>
+      <button class="jump" onClick={jump}>
+        Jump to… <kbd>{labelOf("Ctrl K")}</kbd>
+      </button>
+      <div class="rooms" onKeyDown={rover.onKeyDown}>
+        {part("room", "Rooms", "Browse or create", browse)}
+        {part("person", "Direct messages", "Invite people", invite)}
+      </div>
+      <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
+        <Face nick={screen.me} />
+        <bdi>{screen.me}</bdi>
+        <span class="unseen"> profile and settings</span>
+      </button>
+    </nav>
+  );
+}
+
+interface RowProps {
+  entry: ConversationSummary;
+  nth: number;
+  go: (conv: ConversationId) => void;
+  row: Record<string, unknown>;
+}
+
+function Row({ entry, nth, go, row }: RowProps) {
+  const { mentions: calls, unread } = entry;
+  const kind = calls || unread || entry.is_new ? "news" : entry.is_muted ? "muted" : "";
+  return (
+    <button
+      class={kind}
+      aria-current={entry.is_active ? "page" : undefined}
+      onClick={() => go(entry.id)}
+      {...row}
+    >
+      {nth < 10 && (
+        <kbd class="nth" aria-hidden="true">
+          {nth}
+        </kbd>
+      )}
+      <bdi>{entry.name}</bdi>
+      {entry.is_private && <Closed />}
+      {entry.has_draft && !entry.is_active && (
+        <span class="draft" title="Draft">
+          <span aria-hidden="true">…</span>
+          <span class="unseen">draft</span>
+        </span>
+      )}
+      {calls > 0 ? (
+        <Count lines={calls} what={calls === 1 ? "mention" : "mentions"} kind="call" />
+      ) : unread > 0 ? (
+        <Count lines={unread} what="unread" kind="quiet" />
+      ) : (
+        entry.is_new && <b class="added">New</b>
+      )}
+    </button>
+  );
+}
+
+function Count({ lines, what, kind }: { lines: number; what: string; kind: string }) {
+  return (
+    <b class={kind}>
+      {countOf(lines)}
+      <span class="unseen"> {what}</span>
+    </b>
+  );
+}
+
+/** The sign of a room for those who are let in. */
+export function Closed() {
+  return (
+    <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="private">
+      <title>private</title>
+      <path d="M5 7V5a3 3 0 0 1 6 0v2M3.5 7h9v6.5h-9z" />
+    </svg>
+  );
+}

@@ -1,0 +1,63 @@
+// The parts of a text. Whatever people write becomes text nodes in `<bdi>`: it is never read as anything else, and does
+// not change the direction of what stands beside it.
+
+import type { TimelineEntry, TextSpan } from "../../types";
+import { hueOf } from "../util/nick-color";
+
+/** Matches if the first letter with a direction is one that is written to the left. */
+const LEFTWARD = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+
+/** An address that may be opened. */
+function isSafe(link: string): boolean {
+  try {
+    return ["http:", "https:"].includes(new URL(link).protocol);
+  } catch {
+    return false;
+  }
+}
+
+function Piece({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
+  if ("text" in span) return <>{span.text}</>;
+  if ("code" in span) return <code>{span.code}</code>;
+  if ("highlight" in span) return <mark>{span.highlight}</mark>;
+  if ("mention" in span) return <b class={hueOf(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
+  const url = /^www\./i.test(span.link) ? `https://${span.link}` : span.link;
+  if (!isSafe(url)) return <>{span.link}</>;
+  return (
+    <a href={url} target="_blank" rel="noopener noreferrer">
+      {span.link}
+    </a>
+  );
+}
+
+/** A text: most of it flows in `<bdi>`, and lines of code stand between in boxes of their own. */
+export function Text({ text }: { text: TextSpan[] }) {
+  const parts = [];
+  for (let at = 0; at < text.length;) {
+    const span = text[at];
+    if (span && "code_block" in span) {
+      parts.push(
+        <pre key={at} tabIndex={0}>
+          <bdi>{span.code_block}</bdi>
+        </pre>,
+      );
+      at += 1;
+      continue;
+    }
+    const end = text.findIndex((span, n) => n > at && "code_block" in span);
+    const flow = text.slice(at, end < 0 ? text.length : end);
+    parts.push(
+      <bdi key={at}>
+        {flow.map((span, n) => ("code_block" in span ? null : <Piece key={n} span={span} />))}
+      </bdi>,
+    );
+    at += flow.length;
+  }
+  return <>{parts}</>;
+}
+
+/** `rtl` for a text that is written to the left. */
+export function directionOf(text: TimelineEntry["text"]): "rtl" | undefined {
+  const first = text.flatMap((span) => Object.values(span)).join("");
+  return LEFTWARD.test(first) ? "rtl" : undefined;
+}

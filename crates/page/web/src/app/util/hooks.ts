@@ -1,0 +1,79 @@
+// Hooks that several components share.
+
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { ConnectionState } from "../../types";
+import { type Do, doOf, shortcutKey } from "../input/shortcuts";
+
+/** Whether a media query holds. */
+export function useMedia(query: string): boolean {
+  const [holds, setHolds] = useState(() => matchMedia(query).matches);
+  useEffect(() => {
+    const media = matchMedia(query);
+    const tell = () => setHolds(media.matches);
+    tell();
+    media.addEventListener("change", tell);
+    return () => media.removeEventListener("change", tell);
+  }, [query]);
+  return holds;
+}
+
+/** Carries out keys that belong to no field. Whatever is open over the page has its own. */
+export function useKeys(carryOut: (what: Do) => void): void {
+  const latest = useRef(carryOut);
+  latest.current = carryOut;
+  useLayoutEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      // While Alt is held, the list shows its numbers.
+      document.body.classList.toggle("has-alt", event.type === "keydown" && event.key === shortcutKey());
+      if (event.type === "keyup" || event.defaultPrevented) return;
+      if (document.querySelector("dialog[open]")) return;
+      const field = event.target instanceof HTMLTextAreaElement ? event.target : null;
+      const what = doOf(event, { isText: field !== null, isEmpty: !field?.value });
+      if (!what) return;
+      if (what !== "write") event.preventDefault();
+      latest.current(what);
+    };
+    const onBlur = () => document.body.classList.remove("has-alt");
+    document.addEventListener("keydown", onKey);
+    document.addEventListener("keyup", onKey);
+    window.addEventListener("blur", onBlur);
+    return () => {
+      document.removeEventListener("keydown", onKey);
+      document.removeEventListener("keyup", onKey);
+      window.removeEventListener("blur", onBlur);
+    };
+  }, []);
+}
+
+/** Lets the page end above the keyboard of a phone, even if the browser puts that over the page. */
+export function useKeyboard(): void {
+  useEffect(() => {
+    const seen = window.visualViewport;
+    const fit = () => {
+      if (seen?.scale !== 1) return;
+      document.documentElement.style.setProperty("--height", `${String(seen.height)}px`);
+      window.scrollTo(0, 0);
+    };
+    seen?.addEventListener("resize", fit);
+    return () => seen?.removeEventListener("resize", fit);
+  }, []);
+}
+
+/** Draws again every `ms`: durations grow without any news. */
+export function useTick(ms: number, draw: () => void): void {
+  useEffect(() => {
+    const timer = setInterval(draw, ms);
+    return () => clearInterval(timer);
+  }, [ms, draw]);
+}
+
+/** For how long there has been no server. */
+export function useOutage(standing: ConnectionState): number {
+  const since = useRef<number | null>(null);
+  if (standing === "connected" || "closed" in standing) {
+    since.current = null;
+    return 0;
+  }
+  since.current ??= performance.now() - standing.connecting.elapsed_ms;
+  return performance.now() - since.current;
+}

@@ -1,0 +1,9 @@
+// Counts of new lines. Which lines count in a muted conversation is decided by the view.
+
+import type { ConversationSummary } from "../../types";
+
+/** Lines that call, in all conversations. */
+export const allCalls = (list: ConversationSummary[]) => list.reduce((sum, entry) => sum + entry.mentions, 0);
+
+/** 100 stands for 100 or more. */
+export const countOf = (lines: number) => (lines < 100 ? String(lines) : "99+");

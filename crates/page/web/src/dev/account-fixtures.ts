@@ -1,0 +1,38 @@
+// What the fake session tells beside the conversations: devices, the people of the cluster, its rooms.
+
+import type { DeviceSummary, DirectoryRoom, RoomSummary, UserSummary } from "../types";
+import { MINUTE, NOW } from "./conversation-fixtures";
+
+export const devices = (nick: string): DeviceSummary[] => [
+  { id: "here", name: "Chrome on Linux 5120", since_ms: NOW - 5 * MINUTE, is_current: true },
+  { id: "lost", name: `${nick}'s phone`, since_ms: NOW - 90_000 * MINUTE, is_current: false },
+];
+
+export const crew = (): UserSummary[] =>
+  ["bosun", "cook", "radio", "skipper", "stowaway"].map((nick, nth) => ({
+    account: `account-${nick}`,
+    nick,
+    is_registered: nth < 3,
+    presence: nth % 2 ? { offline: { since_ms: NOW - nth * 100 * MINUTE } } : "online",
+    rooms: nth,
+    role: nth ? (nth === 3 ? "moderator" : "member") : "founder",
+    suspended: nick === "stowaway" ? "your account is suspended: no ticket" : null,
+  }));
+
+export const decks = (): RoomSummary[] =>
+  ["deck", "engine-room", "galley"].map((name, nth) => ({
+    id: `room-${name}`,
+    name,
+    members: 6 - nth,
+    moderators: nth % 2 ? 0 : 1,
+  }));
+
+export const directory = (): DirectoryRoom[] =>
+  (
+    [
+      ["cargo", "What is in which hold, and who signed for it", 4],
+      ["deck", "Anchor watch from eight.", 6],
+      ["galley", "", 5],
+      ["tea-time", "Biscuits at four", 1],
+    ] as const
+  ).map(([name, topic, members]) => ({ id: `room-${name}`, name, topic, members }));

@@ -1,0 +1,130 @@
+/** A browser in a few lines: its pages share a database and locks, and end like real ones. */
+
+import { IDBFactory } from "fake-indexeddb";
+
+import type { Tab, Watch } from "../session/browser-env.js";
+import type { Servers } from "./fake-servers.js";
+
+type Held = (lock: Lock | null) => unknown;
+
+/** Locks, which are given in the order in which they were asked for. */
+class Locks {
+  readonly #held = new Map<string, Promise<unknown>>();
+
+  async request(name: string, how: LockOptions, then: Held, ended: Promise<unknown>): Promise<unknown> {
+    while (this.#held.has(name)) {
+      if (how.ifAvailable === true) return then(null);
+      const { signal } = how;
+      const gives_up = new Promise((_, reject) => {
+        signal?.addEventListener("abort", () => reject(new Error("given up")));
+      });
+      await Promise.race([this.#held.get(name), gives_up]);
+    }
+    const held = Promise.race([then({ name, mode: "exclusive" }), ended]);
+    this.#held.set(
+      name,
+      held.then(() => this.#held.delete(name)),
+    );
+    return held;
+  }
+}
+
+export class Browser {
+  readonly #database = new IDBFactory();
+  readonly #locks = new Locks();
+  readonly #servers: Servers;
+
+  constructor(servers: Servers) {
+    this.#servers = servers;
+  }
+
+  /** Opens a page; `before` is the one that is reloaded by that. */
+  open(origin: string, before?: Page): Page {
+    before?.close();
+    return new Page(
+      origin,
+      this.#servers,
+      this.#database,
+      this.#locks,
+      before?.memory ?? new Map<string, string>(),
+    );
+  }
+}
+
+export class Page implements Tab {
+  readonly database: IDBFactory;
+  readonly locks: LockManager;
+  watched: Watch | undefined;
+  close: () => void = () => undefined;
+  readonly #servers: Servers;
+  readonly #databases: IDBDatabase[] = [];
+  #is_open = true;
+
+  constructor(
+    readonly origin: string,
+    servers: Servers,
+    database: IDBFactory,
+    locks: Locks,
+    readonly memory: Map<string, string>,
+  ) {
+    this.#servers = servers;
+    const ended = new Promise((resolve) => {
+      this.close = () => {
+        this.watched?.ends();
+        this.#is_open = false;
+        this.close_database();
+        resolve(undefined);
+      };
+    });
+    this.database = {
+      open: (name: string, version: number) => {
+        // A closed page gets no answer.
+        if (!this.#is_open) return {};
+        const opening = database.open(name, version);
+        opening.addEventListener("success", () => this.#databases.push(opening.result));
+        return opening;
+      },
+    } as unknown as IDBFactory;
+    this.locks = {
+      request: (name: string, how: LockOptions, then: Held) => locks.request(name, how, then, ended),
+    } as unknown as LockManager;
+  }
+
+  readonly page = {
+    getItem: (key: string) => this.memory.get(key) ?? null,
+    setItem: (key: string, value: string) => void this.memory.set(key, value),
+  };
+
+  /** Closes the page's IndexedDB connections, as Safari does to a page in the background. */
+  close_database(): void {
+    for (const database of this.#databases.splice(0)) database.close();
+  }
+
+  fetch(url: string): Promise<Response> {
+    return this.#is_open ? this.#servers.fetch(url) : new Promise(() => undefined);
+  }
+
+  socket(url: string): WebSocket {
+    return this.#servers.socket(url);
+  }
+
+  offline(): undefined {
+    return undefined;
+  }
+
+  seed(): bigint {
+    return BigInt(Math.floor(Math.random() * 2 ** 50));
+  }
+
+  watch(watch: Watch): void {
+    this.watched = watch;
+  }
+
+  begin_anew(): void {
+    throw new Error("the machine has a fault");
+  }
+
+  next_picture(then: () => void): void {
+    setImmediate(then);
+  }
+}

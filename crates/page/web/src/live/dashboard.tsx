@@ -1,0 +1,140 @@
+// The cluster, for those who run it: one look says whether all is well, and what happened when it was not. It only
+// shows.
+
+import { lasting } from "../app/util/time-format";
+import { Picture } from "./cluster-diagram";
+import { type Status, isUp, verdictOf } from "./status";
+import { SECONDS, type Story } from "./cluster-history";
+
+/** Certificates that end sooner than this are mentioned. */
+const CERTIFICATE_DAYS = 30;
+
+const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
+const number = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
+
+export function Page({ story, now }: { story: Story; now: number }) {
+  const { all, events, seconds } = story;
+  const { title, more, isBad } = story.lostAt ? silent(story.lostAt) : verdictOf(all);
+  document.title = `${title} · chatty`;
+  return (
+    <main class="live">
+      <header>
+        <h1 aria-live="polite" class={isBad ? "bad" : ""}>
+          {title}
+        </h1>
+        <p>{more}</p>
+      </header>
+      <section aria-label="Servers and links">
+        <Picture all={all} />
+      </section>
+      <section>
+        <h2>Servers</h2>
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">Server</th>
+              <th scope="col">Users</th>
+              <th scope="col">Lag (events)</th>
+              <th scope="col">Uptime</th>
+            </tr>
+          </thead>
+          <tbody>
+            {all.map((one) => (
+              <Row key={one.server} status={one} since={story.downSince.get(one.server) ?? 0} now={now} />
+            ))}
+          </tbody>
+        </table>
+      </section>
+      <section class="wide">
+        <h2>Messages per second: {number.format(seconds.at(-1)?.messages ?? 0)}</h2>
+        <Bars story={story} />
+      </section>
+      <section class="wide">
+        <h2>Events since you opened this page</h2>
+        <ol>
+          {events.map((event) => (
+            <li key={event.id} class={event.isBad ? "bad" : ""}>
+              <time dateTime={new Date(event.at).toISOString()}>{clock.format(event.at)}</time>
+              <span>{event.text}</span>
+            </li>
+          ))}
+        </ol>
+        {!events.length && <p>No events yet. Outages and recoveries appear here.</p>}
+      </section>
+    </main>
+  );
+}
+
+const silent = (since: number) => ({
+  title: "This page can't reach any server.",
+  more: `Showing data from ${clock.format(since)}.`,
+  isBad: true,
+});
+
+function Row({ status, since, now }: { status: Status; since: number; now: number }) {
+  const {
+    server,
+    state,
+    reason,
+    standing,
+    sessions = 0,
+    lag = 0,
+    uptime_s = 0,
+    certificate_days_left: days,
+  } = status;
+  if (!isUp(status)) {
+    return (
+      <tr>
+        <th scope="row">{server}</th>
+        <td colSpan={3} class="bad">
+          {since ? `down for ${lasting(now - since)}` : (reason ?? "down")}
+        </td>
+      </tr>
+    );
+  }
+  const notes = [
+    state !== "ready" && state,
+    standing !== undefined && standing !== "sound" && `disk status: ${standing}`,
+    days !== undefined &&
+      days < CERTIFICATE_DAYS &&
+      (days < 0 ? "certificate expired" : `certificate expires in ${String(days)} days`),
+  ].filter(Boolean);
+  return (
+    <tr>
+      <th scope="row">
+        {server}
+        {notes.length > 0 && <small class="bad">{notes.join("; ")}</small>}
+      </th>
+      <td>{number.format(sessions)}</td>
+      <td class={lag ? "bad" : ""}>{number.format(lag)}</td>
+      <td>{lasting(uptime_s * 1000)}</td>
+    </tr>
+  );
+}
+
+function Bars({ story: { seconds } }: { story: Story }) {
+  const most = Math.max(1, ...seconds.map((second) => second.messages));
+  const height = 64;
+  return (
+    <svg
+      class="bars"
+      viewBox={`0 0 ${String(SECONDS * 10)} ${String(height)}`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
+      {seconds.map(({ messages, isWhole }, at) => {
+        const high = Math.max(2, (messages / most) * height);
+        return (
+          <rect
+            key={at}
+            class={isWhole ? "" : "bad"}
+            x={(SECONDS - seconds.length + at) * 10 + 1}
+            width="8"
+            y={height - high}
+            height={high}
+          />
+        );
+      })}
+    </svg>
+  );
+}
