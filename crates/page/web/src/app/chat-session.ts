@@ -2,18 +2,18 @@
 
 import type { Action, AccountState, ChatNotification, ConversationId, Viewport, Snapshot } from "../types";
 
-export interface Talk {
+export interface ChatSession {
   act(act: Action): void;
-  show(look: Viewport): Snapshot;
-  affairs(): AccountState;
+  show(viewport: Viewport): Snapshot;
+  accountState(): AccountState;
   /** Whether people without an invitation can join at this address. False while that is unknown. */
   allowsGuests(): boolean;
   complete(before: string): string[];
   onChange(then: () => void): () => void;
-  onCall(then: (call: ChatNotification) => void): () => void;
+  onNotification(then: (notification: ChatNotification) => void): () => void;
 }
 
 /** A text that is the same for the same conversation, and for no other. */
-export function keyOf(conv: ConversationId): string {
-  return "room" in conv ? `#${conv.room}` : `@${conv.person}`;
+export function conversationKey(conversationId: ConversationId): string {
+  return "room" in conversationId ? `#${conversationId.room}` : `@${conversationId.person}`;
 }

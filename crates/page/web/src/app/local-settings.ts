@@ -46,11 +46,11 @@ export function browserName(agent: string): string {
 /** Somebody logged out in another tab, and nobody has logged in since: nothing of his may stay in this one. */
 export function onLogout(then: () => void): void {
   addEventListener("storage", ({ key }) => {
-    if (key === "chatty.name" && !own.name) then();
+    if (key === "chatty.name" && !localSettings.name) then();
   });
 }
 
-export const own = {
+export const localSettings = {
   /** The name that somebody gave when he came; empty if he was never here. */
   get name() {
     return read("name");
@@ -94,17 +94,17 @@ export const own = {
     write("sound", hasSound ? "on" : "off");
   },
   /** Whether notifications are switched off here, though the browser allows them. */
-  get isQuiet() {
+  get hasDisabledNotifications() {
     return read("quiet") === "yes";
   },
-  set isQuiet(isQuiet: boolean) {
-    write("quiet", isQuiet ? "yes" : "");
+  set hasDisabledNotifications(hasDisabledNotifications: boolean) {
+    write("quiet", hasDisabledNotifications ? "yes" : "");
   },
   /** Whether the offer to notify was answered. */
-  get isAsked() {
+  get wasAskedToNotify() {
     return read("asked") === "yes";
   },
-  set isAsked(isAsked: boolean) {
-    write("asked", isAsked ? "yes" : "");
+  set wasAskedToNotify(wasAskedToNotify: boolean) {
+    write("asked", wasAskedToNotify ? "yes" : "");
   },
 };

@@ -2,146 +2,163 @@
 
 import "./app.css";
 import { render } from "preact";
-import { keep_page } from "../service-worker/register";
-import { type Coming, Session } from "../session/session";
+import { register_service_worker } from "../service-worker/register";
+import { type SignIn, Session } from "../session/session";
 import type { ConnectionState } from "../types";
 import { App } from "./app";
 import { guardComposition } from "./input/ime-guard";
-import { Enter, NameTaken } from "./auth/login-screen";
-import { areGuestsOut } from "./auth/guest-policy";
-import { Invitation } from "./auth/invitation-screen";
-import { type Link, letsIn, linkOf } from "./util/links";
-import { onLogout, own } from "./local-settings";
+import { LoginScreen, NameTaken } from "./auth/login-screen";
+import { areGuestsDisallowed } from "./auth/guest-policy";
+import { InvitationScreen } from "./auth/invitation-screen";
+import { type Link, isInvitation, linkOf } from "./util/links";
+import { onLogout, localSettings } from "./local-settings";
 import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
-import { type Talk, keyOf } from "./chat-session";
+import { type ChatSession, conversationKey } from "./chat-session";
 
 /** A person waits at the door until a server has let him in. After this long he is told why none does. */
-const PATIENCE_MS = 5000;
+const TIMEOUT_MS = 5000;
 /** A link to somebody leads there only within this time. */
 const LIST_MS = 30_000;
 
-let session: Session | undefined;
+let currentSession: Session | undefined;
 /** Whether nobody is in yet, or any more. */
-let isAtDoor = false;
+let isAtLogin = false;
 /** Whether guests need an invitation here, as it was when somebody first came to the door. */
-let isShut: boolean | undefined;
+let isInviteOnly: boolean | undefined;
 /** The reset link whose screen is shown. */
 let resetLink = resetLinkOf(location.hash);
 /** Whether the latest attempt to join ended because the name belongs to an account. */
 let isNameTaken = false;
 
-async function begin(coming: Coming): Promise<Session> {
-  const how = { ...coming, device: own.device, link: location.hash.slice(1), checks_name: true };
+async function begin(signInOptions: SignIn): Promise<Session> {
+  const how = {
+    ...signInOptions,
+    device: localSettings.device,
+    link: location.hash.slice(1),
+    checks_name: true,
+  };
   isNameTaken = false;
-  if (session) {
-    await session.come(how);
-    return session;
+  if (currentSession) {
+    await currentSession.signIn(how);
+    return currentSession;
   }
-  session = await Session.open(how);
-  session.onLocked((why, lock) => {
+  currentSession = await Session.open(how);
+  currentSession.onLoginRequired((reason, lock) => {
     isNameTaken = lock === "name_taken";
-    if (lock === "locked") own.logoutReason = why;
-    if (!resetLink) void door(own.logoutReason || why);
+    if (lock === "locked") localSettings.logoutReason = reason;
+    if (!resetLink) void showLogin(localSettings.logoutReason || reason);
   });
-  return session;
+  return currentSession;
 }
 
 /** Who was here before. */
 async function open(): Promise<void> {
-  show(await begin({ name: own.name }));
+  show(await begin({ name: localSettings.name }));
 }
 
 /** Somebody gave a name at the door, perhaps with a password. */
-async function come(coming: Coming): Promise<void> {
-  const talk = await begin(coming);
-  const isDecided = () => standingOf(talk) === "connected" || endOf(standingOf(talk)) !== null;
-  await until(talk, isDecided, PATIENCE_MS);
-  const why = endOf(standingOf(talk));
-  if (why !== null) throw isNameTaken ? new NameTaken(why) : new Error(why);
-  enter(talk, coming.name ?? "");
+async function signIn(signInOptions: SignIn): Promise<void> {
+  const session = await begin(signInOptions);
+  const isDecided = () =>
+    connectionOf(session) === "connected" || closeReasonOf(connectionOf(session)) !== null;
+  await until(session, isDecided, TIMEOUT_MS);
+  const reason = closeReasonOf(connectionOf(session));
+  if (reason !== null) throw isNameTaken ? new NameTaken(reason) : new Error(reason);
+  enter(session, signInOptions.name ?? "");
 }
 
 /** Shows the chat to a user who has just joined or logged in. */
-function enter(talk: Session, name: string): void {
-  own.name = name;
-  own.logoutReason = "";
+function enter(session: Session, name: string): void {
+  localSettings.name = name;
+  localSettings.logoutReason = "";
   requestPersistentStorage();
-  show(talk);
+  show(session);
 }
 
 function showReset({ secret, name }: ResetLink): void {
   // It never gives up: another attempt would find the link already used.
-  const reset = async (password: string, report: (why: string) => void) => {
-    const talk = await begin({ name: name ?? "", password, reset: secret });
+  const reset = async (password: string, report: (reason: string) => void) => {
+    const session = await begin({ name: name ?? "", password, reset: secret });
     const failure = () => {
-      const { status } = talk.affairs();
-      return typeof status === "object" ? status.failed : endOf(standingOf(talk));
+      const { status } = session.accountState();
+      return typeof status === "object" ? status.failed : closeReasonOf(connectionOf(session));
     };
     const waiting = setInterval(() => {
-      const state = standingOf(talk);
+      const state = connectionOf(session);
       if (state !== "connected" && "connecting" in state)
         report(`Still trying. ${state.connecting.errors.join("; ")}`);
-    }, PATIENCE_MS);
-    await until(talk, () => failure() !== null || standingOf(talk) === "connected");
+    }, TIMEOUT_MS);
+    await until(session, () => failure() !== null || connectionOf(session) === "connected");
     clearInterval(waiting);
-    const why = failure();
-    if (why !== null) throw new Error(why);
+    const reason = failure();
+    if (reason !== null) throw new Error(reason);
     resetLink = null;
     takeLink();
-    enter(talk, name ?? "");
+    enter(session, name ?? "");
   };
   const cancel = () => {
     takeLink();
     location.reload();
   };
-  render(<ResetScreen {...{ name, reset, cancel }} current={own.name} />, document.body);
+  render(<ResetScreen {...{ name, reset, cancel }} current={localSettings.name} />, document.body);
 }
 
-const standingOf = (talk: Talk): ConnectionState => talk.show({ count: 0, last: null }).connection;
+const connectionOf = (session: ChatSession): ConnectionState =>
+  session.show({ count: 0, last: null }).connection;
 
 /** Why a session is over, if it is. */
-const endOf = (standing: ConnectionState) =>
-  standing !== "connected" && "closed" in standing ? standing.closed : null;
+const closeReasonOf = (connectionState: ConnectionState) =>
+  connectionState !== "connected" && "closed" in connectionState ? connectionState.closed : null;
 
-function show(talk: Session): void {
-  isAtDoor = false;
+function show(session: Session): void {
+  isAtLogin = false;
   const link = linkOf(location.hash);
-  renderApp(talk, link);
+  renderApp(session, link);
   // The session itself uses invitations, since some doors are shut without one. An invitation stays in the address
   // until a server has let its person in: he may have to log in first.
-  if (letsIn(link)) void until(talk, () => standingOf(talk) === "connected").then(takeLink);
+  if (isInvitation(link)) void until(session, () => connectionOf(session) === "connected").then(takeLink);
   else {
     takeLink();
-    if (link) void follow(talk, link);
+    if (link) void follow(session, link);
   }
 }
 
-function renderApp(talk: Session, link: Link | null): void {
+function renderApp(session: Session, link: Link | null): void {
   const isNewOwner = link !== null && "own" in link;
-  render(<App talk={talk} leave={() => void leave(talk)} isNewOwner={isNewOwner} />, document.body);
+  render(<App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />, document.body);
 }
 
 /** Forgets here who the person was. */
-async function leave(talk: Session): Promise<void> {
-  await talk.forget();
-  own.name = "";
-  own.passwordSnoozedAt = 0;
+async function leave(session: Session): Promise<void> {
+  await session.forget();
+  localSettings.name = "";
+  localSettings.passwordSnoozedAt = 0;
   location.reload();
 }
 
-async function door(why = ""): Promise<void> {
-  isAtDoor = true;
-  isShut ??= await areGuestsOut();
+async function showLogin(reason = ""): Promise<void> {
+  isAtLogin = true;
+  isInviteOnly ??= await areGuestsDisallowed();
   const { hash } = location;
   const link = linkOf(hash);
   // Another link begins a new form.
-  if (letsIn(link)) {
-    render(<Invitation key={hash} {...{ link, isShut, why, come }} name={own.name} />, document.body);
+  if (isInvitation(link)) {
+    render(
+      <InvitationScreen key={hash} {...{ link, isInviteOnly, reason, signIn }} name={localSettings.name} />,
+      document.body,
+    );
     return;
   }
   render(
-    <Enter key={hash} link={link} isShut={isShut} name={own.name} why={why} come={come} />,
+    <LoginScreen
+      key={hash}
+      link={link}
+      isInviteOnly={isInviteOnly}
+      name={localSettings.name}
+      reason={reason}
+      signIn={signIn}
+    />,
     document.body,
   );
 }
@@ -153,46 +170,46 @@ function takeLink(): Link | null {
   return link;
 }
 
-async function follow(talk: Talk, link: Link): Promise<void> {
-  const screen = () => talk.show({ count: 0, last: null });
+async function follow(session: ChatSession, link: Link): Promise<void> {
+  const snapshot = () => session.show({ count: 0, last: null });
   if ("person" in link) {
-    const key = keyOf(link);
-    const isListed = () => screen().conversations.some((entry) => keyOf(entry.id) === key);
-    await until(talk, isListed, LIST_MS);
-    if (isListed()) talk.act({ open: link });
+    const key = conversationKey(link);
+    const isListed = () => snapshot().conversations.some((entry) => conversationKey(entry.id) === key);
+    await until(session, isListed, LIST_MS);
+    if (isListed()) session.act({ open: link });
     return;
   }
   // Commands are not understood before the first conversation is there.
-  await until(talk, () => screen().active !== null);
-  if ("room" in link) talk.act({ open_by_name: link.room });
-  else talk.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
+  await until(session, () => snapshot().active !== null);
+  if ("room" in link) session.act({ open_by_name: link.room });
+  else session.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
 }
 
 /** Waits until that is so, or for that long. */
-function until(talk: Talk, isSo: () => boolean, ms?: number): Promise<void> {
+function until(session: ChatSession, predicate: () => boolean, ms?: number): Promise<void> {
   return new Promise((resolve) => {
-    const stop = talk.onChange(() => isSo() && end());
+    const stop = session.onChange(() => predicate() && end());
     const end = () => {
       stop();
       resolve();
     };
     if (ms !== undefined) setTimeout(end, ms);
-    if (isSo()) end();
+    if (predicate()) end();
   });
 }
 
 function fail(error: unknown): void {
-  const why = error instanceof Error ? error.message : String(error);
-  render(<p class="waiting">The app couldn't start: {why}</p>, document.body);
+  const reason = error instanceof Error ? error.message : String(error);
+  render(<p class="waiting">The app couldn't start: {reason}</p>, document.body);
 }
 
 guardComposition();
-keep_page();
+register_service_worker();
 if (resetLink) showReset(resetLink);
-else if (own.name) open().catch(fail);
-else void door();
+else if (localSettings.name) open().catch(fail);
+else void showLogin();
 onLogout(() => {
-  if (session && !isAtDoor) void leave(session);
+  if (currentSession && !isAtLogin) void leave(currentSession);
 });
 // A link that is opened while this page is open.
 addEventListener("hashchange", () => {
@@ -200,12 +217,12 @@ addEventListener("hashchange", () => {
     location.reload();
     return;
   }
-  if (isAtDoor) {
-    void door();
+  if (isAtLogin) {
+    void showLogin();
     return;
   }
-  const link = own.name && session ? takeLink() : null;
-  if (!link || !session) return;
-  renderApp(session, link);
-  void follow(session, link);
+  const link = localSettings.name && currentSession ? takeLink() : null;
+  if (!link || !currentSession) return;
+  renderApp(currentSession, link);
+  void follow(currentSession, link);
 });

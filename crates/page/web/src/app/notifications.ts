@@ -1,56 +1,58 @@
 // How the page calls somebody who looks elsewhere: title, icon, notification, sound.
 
-import type { Called } from "../service-worker/notification-data";
+import type { NotificationData } from "../service-worker/notification-data";
 import type { ChatNotification, ConversationId } from "../types";
 import { linkTo, linkToPerson } from "./util/links";
-import { countOf } from "./util/unread-counts";
-import { own } from "./local-settings";
-import { keyOf } from "./chat-session";
+import { formatCount } from "./util/unread-counts";
+import { localSettings } from "./local-settings";
+import { conversationKey } from "./chat-session";
 
 /** Time between two notifications, as in the terminal. */
-const APART_MS = 2000;
+const MIN_INTERVAL_MS = 2000;
 /** Most letters of a text in a notification. */
-const LETTERS = 200;
+const BODY_LENGTH_MAX = 200;
 
 /** Shows in the window's title and icon how many lines call. */
-export function showCalls(calls: number, where: string, chat: string | null): void {
-  document.title = `${calls ? `(${countOf(calls)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;
+export function showMentionCount(mentions: number, where: string, chat: string | null): void {
+  document.title = `${mentions ? `(${formatCount(mentions)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
-  const wanted = calls ? "/icon-calls.svg" : "/icon.svg";
+  const wanted = mentions ? "/icon-calls.svg" : "/icon.svg";
   if (icon && icon.getAttribute("href") !== wanted) icon.setAttribute("href", wanted);
   // On the icon of the installed page.
-  if ("setAppBadge" in navigator) navigator.setAppBadge(calls).catch(() => undefined);
+  if ("setAppBadge" in navigator) navigator.setAppBadge(mentions).catch(() => undefined);
 }
 
 export const canNotify = () => "Notification" in window && Notification.permission !== "denied";
 
 export const mayNotify = () =>
-  "Notification" in window && Notification.permission === "granted" && !own.isQuiet;
+  "Notification" in window &&
+  Notification.permission === "granted" &&
+  !localSettings.hasDisabledNotifications;
 
 /** Whether the person was never asked. */
-export const isToBeAsked = () =>
-  "Notification" in window && Notification.permission === "default" && !own.isAsked;
+export const shouldOfferNotifications = () =>
+  "Notification" in window && Notification.permission === "default" && !localSettings.wasAskedToNotify;
 
 /** Asks whether the page may notify. Only after a click: browsers hold it against a page that asks unasked. */
 export async function askToNotify(): Promise<boolean> {
-  own.isAsked = true;
+  localSettings.wasAskedToNotify = true;
   return "Notification" in window && (await Notification.requestPermission()) === "granted";
 }
 
-let last = -APART_MS;
+let last = -MIN_INTERVAL_MS;
 
 /** Calls, once in two seconds. `go` leads there when the notification is clicked. */
-export function call(call: ChatNotification, go: (conv: ConversationId) => void): void {
-  const isToNotify = mayNotify() && !(document.visibilityState === "visible" && document.hasFocus());
+export function notify(message: ChatNotification, go: (conversationId: ConversationId) => void): void {
+  const shouldNotify = mayNotify() && !(document.visibilityState === "visible" && document.hasFocus());
   const now = performance.now();
-  if ((!isToNotify && !own.hasSound) || now - last < APART_MS) return;
+  if ((!shouldNotify && !localSettings.hasSound) || now - last < MIN_INTERVAL_MS) return;
   last = now;
-  if (own.hasSound) ring();
-  if (!isToNotify) return;
-  const title = "room" in call.conversation ? `${call.author} in ${call.name}` : call.author;
+  if (localSettings.hasSound) playSound();
+  if (!shouldNotify) return;
+  const title = "room" in message.conversation ? `${message.author} in ${message.name}` : message.author;
   const options = {
-    body: call.text.slice(0, LETTERS),
-    tag: keyOf(call.conversation),
+    body: message.text.slice(0, BODY_LENGTH_MAX),
+    tag: conversationKey(message.conversation),
     // Otherwise it silently replaces the notification before, if that is still there.
     renotify: true,
     icon: "/icon-192.png",
@@ -60,12 +62,13 @@ export function call(call: ChatNotification, go: (conv: ConversationId) => void)
     notification.onclick = () => {
       window.focus();
       notification.close();
-      go(call.conversation);
+      go(message.conversation);
     };
   } catch {
     // On Android only the service worker can notify. On a click it tells the session, or opens a page.
-    const link = "room" in call.conversation ? linkTo(call.name) : linkToPerson(call.conversation.person);
-    const data: Called = { go: call.conversation, link };
+    const link =
+      "room" in message.conversation ? linkTo(message.name) : linkToPerson(message.conversation.person);
+    const data: NotificationData = { go: message.conversation, link };
     void navigator.serviceWorker.ready.then((worker) => worker.showNotification(title, { ...options, data }));
   }
 }
@@ -73,7 +76,7 @@ export function call(call: ChatNotification, go: (conv: ConversationId) => void)
 let audio: AudioContext | undefined;
 
 /** Two short notes. */
-export function ring(): void {
+export function playSound(): void {
   // Browsers let a page sound only after a click. Notes from before would wait for it, and all sound at once.
   if (audio?.state === "suspended") {
     void audio.close();

@@ -8,7 +8,7 @@ export const devices = (nick: string): DeviceSummary[] => [
   { id: "lost", name: `${nick}'s phone`, since_ms: NOW - 90_000 * MINUTE, is_current: false },
 ];
 
-export const crew = (): UserSummary[] =>
+export const users = (): UserSummary[] =>
   ["bosun", "cook", "radio", "skipper", "stowaway"].map((nick, nth) => ({
     account: `account-${nick}`,
     nick,
@@ -19,7 +19,7 @@ export const crew = (): UserSummary[] =>
     suspended: nick === "stowaway" ? "your account is suspended: no ticket" : null,
   }));
 
-export const decks = (): RoomSummary[] =>
+export const rooms = (): RoomSummary[] =>
   ["deck", "engine-room", "galley"].map((name, nth) => ({
     id: `room-${name}`,
     name,

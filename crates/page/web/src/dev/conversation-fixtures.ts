@@ -6,24 +6,24 @@ export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
 export const MINUTE = 60_000;
 
 /** A conversation as the fake keeps it. */
-export interface Place {
-  conv: ConversationId;
+export interface FakeConversation {
+  conversationId: ConversationId;
   name: string;
   topic: string;
   pins: number;
   lines: TimelineEntry[];
   /** Lines that must be fetched before they are shown. */
-  far: TimelineEntry[];
+  unloaded: TimelineEntry[];
   people: Member[];
   draft: string;
   unread: number;
-  calls: number;
+  mentions: number;
   isMuted: boolean;
-  isComing: boolean;
+  isLoading: boolean;
   /** Whether only people who were let in can read there. */
-  isClosed: boolean;
+  isPrivate: boolean;
   /** Why nothing can be said there; null: it can. */
-  silence: string | null;
+  readOnlyReason: string | null;
 }
 
 export const room = (name: string): ConversationId => ({ room: `room-${name}` });
@@ -71,10 +71,10 @@ export function spansOf(text: string): TextSpan[] {
   return spans;
 }
 
-const here = (nick: string, rank: Member["role"] = "member"): Member => ({
+const here = (nick: string, role: Member["role"] = "member"): Member => ({
   account: `account-${nick}`,
   nick,
-  role: rank,
+  role,
   presence: "online",
 });
 
@@ -87,22 +87,26 @@ const CREW: Member[] = [
   { ...here("mate"), presence: { offline: { since_ms: NOW - 190 * MINUTE } } },
 ];
 
-export function place(conv: ConversationId, name: string, more: Partial<Place> = {}): Place {
+export function place(
+  conversationId: ConversationId,
+  name: string,
+  more: Partial<FakeConversation> = {},
+): FakeConversation {
   return {
-    conv,
+    conversationId,
     name,
     topic: "",
     pins: 0,
     lines: [],
-    far: [],
-    people: "room" in conv ? CREW : [],
+    unloaded: [],
+    people: "room" in conversationId ? CREW : [],
     draft: "",
     unread: 0,
-    calls: 0,
+    mentions: 0,
     isMuted: false,
-    isComing: false,
-    isClosed: false,
-    silence: null,
+    isLoading: false,
+    isPrivate: false,
+    readOnlyReason: null,
     ...more,
   };
 }
@@ -110,7 +114,7 @@ export function place(conv: ConversationId, name: string, more: Partial<Place> =
 const first = (line: TimelineEntry): TimelineEntry => ({ ...line, is_first_unread: true });
 
 /** The ship as it is at half past five. */
-export function ship(): Place[] {
+export function sampleConversations(): FakeConversation[] {
   const forecast =
     "New forecast, more at https://example.org/gale:```\n18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m\n06:00  W 5, falling\n```";
   return [
@@ -154,10 +158,10 @@ export function ship(): Place[] {
       }),
     }),
     place(room("watch-plan"), "watch-plan", {
-      isClosed: true,
-      silence: "Only moderators can post in watch-plan",
+      isPrivate: true,
+      readOnlyReason: "Only moderators can post in watch-plan",
       unread: 3,
-      calls: 2,
+      mentions: 2,
       lines: [
         line("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
         first(line("message", "skipper", "bosun, can you take the dog watch too?", 12)),
@@ -171,7 +175,7 @@ export function ship(): Place[] {
     place(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
     place(person("radio"), "radio", {
       unread: 1,
-      calls: 1,
+      mentions: 1,
       lines: [first(line("message", "radio", "Your mother called. She says: socks.", 8))],
     }),
     place(person("cook"), "cook", {
@@ -189,7 +193,7 @@ const ENGINE = [
 ];
 
 /** Older lines than all others, each with its number in it. */
-export function longAgo(count: number): TimelineEntry[] {
+export function olderMessages(count: number): TimelineEntry[] {
   const who = ["skipper", "engineer", "radio", "cook", "mate"];
   return Array.from({ length: count }, (_, n) => {
     const words = ENGINE[n % ENGINE.length] ?? "";

@@ -2,8 +2,8 @@
 
 import { IDBFactory } from "fake-indexeddb";
 
-import type { Tab, Watch } from "../session/browser-env.js";
-import type { Servers } from "./fake-servers.js";
+import type { BrowserEnv, PageListener } from "../session/browser-env.js";
+import type { FakeServers } from "./fake-servers.js";
 
 type Held = (lock: Lock | null) => unknown;
 
@@ -32,9 +32,9 @@ class Locks {
 export class Browser {
   readonly #database = new IDBFactory();
   readonly #locks = new Locks();
-  readonly #servers: Servers;
+  readonly #servers: FakeServers;
 
-  constructor(servers: Servers) {
+  constructor(servers: FakeServers) {
     this.#servers = servers;
   }
 
@@ -51,18 +51,18 @@ export class Browser {
   }
 }
 
-export class Page implements Tab {
+export class Page implements BrowserEnv {
   readonly database: IDBFactory;
   readonly locks: LockManager;
-  watched: Watch | undefined;
+  listener: PageListener | undefined;
   close: () => void = () => undefined;
-  readonly #servers: Servers;
+  readonly #servers: FakeServers;
   readonly #databases: IDBDatabase[] = [];
   #is_open = true;
 
   constructor(
     readonly origin: string,
-    servers: Servers,
+    servers: FakeServers,
     database: IDBFactory,
     locks: Locks,
     readonly memory: Map<string, string>,
@@ -70,7 +70,7 @@ export class Page implements Tab {
     this.#servers = servers;
     const ended = new Promise((resolve) => {
       this.close = () => {
-        this.watched?.ends();
+        this.listener?.ends();
         this.#is_open = false;
         this.close_database();
         resolve(undefined);
@@ -116,15 +116,15 @@ export class Page implements Tab {
     return BigInt(Math.floor(Math.random() * 2 ** 50));
   }
 
-  watch(watch: Watch): void {
-    this.watched = watch;
+  watch(watch: PageListener): void {
+    this.listener = watch;
   }
 
-  begin_anew(): void {
+  restart(): void {
     throw new Error("the machine has a fault");
   }
 
-  next_picture(then: () => void): void {
+  next_frame(then: () => void): void {
     setImmediate(then);
   }
 }

@@ -60,7 +60,8 @@ class Reader {
 }
 
 /** Why a server refuses an account of another cluster, in the server's own words. */
-const STRANGE = "the account's token is not of this cluster; remove the identity file or choose another";
+const WRONG_CLUSTER =
+  "the account's token is not of this cluster; remove the identity file or choose another";
 
 /** Why a server refuses somebody without an account, if it does. */
 export const NO_GUESTS = "guests are not allowed";
@@ -80,14 +81,14 @@ function room_of(name: string): Uint8Array {
   return hash;
 }
 
-export class Servers {
+export class FakeServers {
   /** Their pages. */
   readonly pages = ["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"];
   readonly dead = new Set<string>();
   /** Where connections were opened, in order. */
   readonly opened: string[] = [];
   /** Lines, each with its author's id for it. */
-  readonly said: { text: string; mid: string; account: number }[] = [];
+  readonly sent: { text: string; mid: string; account: number }[] = [];
   /** Whether they answer messages. */
   answer = true;
   /** Whether somebody without an account may come in. */
@@ -122,12 +123,12 @@ export class Servers {
   }
 
   /** The answers to one request. */
-  hear(socket: FakeSocket, kind: number, body: Reader): Uint8Array[] {
+  handle(socket: FakeSocket, kind: number, body: Reader): Uint8Array[] {
     if (kind === 1) {
       body.number();
       const [cluster, known] = body.raw(body.number());
       if (cluster !== undefined && cluster !== this.cluster) {
-        return [new Writer().number(0).number(7).text(STRANGE).number(0).frame(2)];
+        return [new Writer().number(0).number(7).text(WRONG_CLUSTER).number(0).frame(2)];
       }
       if (known !== undefined && this.locked) {
         return [new Writer().number(0).number(7).text("log in again").number(0).frame(2)];
@@ -159,10 +160,10 @@ export class Servers {
       body.number();
       const room = room_of(body.text());
       const mid = body.raw(16);
-      this.said.push({ mid: String(mid), text: body.text(), account: socket.account });
+      this.sent.push({ mid: String(mid), text: body.text(), account: socket.account });
       if (!this.answer) return [];
       const sent = new Writer().number(request).raw(mid).raw(room).number(99).raw(id(9));
-      return [sent.number(this.said.length).number(1).number(2).number(0).frame(4)];
+      return [sent.number(this.sent.length).number(1).number(2).number(0).frame(4)];
     }
     if (kind === 13) return [new Writer().number(request).number(1_700_000_000_000).frame(18)];
     return [new Writer().number(request).frame(3)];
@@ -179,9 +180,9 @@ class FakeSocket {
   onmessage: ((event: { data: ArrayBuffer }) => void) | undefined;
   onclose: ((event: { reason: string }) => void) | undefined;
   readonly page: string;
-  readonly #servers: Servers;
+  readonly #servers: FakeServers;
 
-  constructor(page: string, servers: Servers) {
+  constructor(page: string, servers: FakeServers) {
     this.page = page;
     this.#servers = servers;
     queueMicrotask(() => {
@@ -199,7 +200,7 @@ class FakeSocket {
       const length = new DataView(message.buffer, message.byteOffset + at).getUint32(0);
       const frame = message.subarray(at + 4, at + 4 + length);
       at += 4 + length;
-      for (const { buffer } of this.#servers.hear(this, frame[0] ?? 0, new Reader(frame.subarray(1)))) {
+      for (const { buffer } of this.#servers.handle(this, frame[0] ?? 0, new Reader(frame.subarray(1)))) {
         queueMicrotask(() => {
           if (this.readyState === this.OPEN) this.onmessage?.({ data: buffer as ArrayBuffer });
         });

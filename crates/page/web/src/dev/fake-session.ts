@@ -16,9 +16,20 @@ import type {
   Snapshot,
   ConnectionState,
 } from "../types";
-import { MINUTE, NOW, type Place, line, longAgo, person, place, room, ship, spansOf } from "./conversation-fixtures";
-import { crew, decks, devices, directory } from "./account-fixtures";
-import { type Talk, keyOf } from "../app/chat-session";
+import {
+  MINUTE,
+  NOW,
+  type FakeConversation,
+  line,
+  olderMessages,
+  person,
+  place,
+  room,
+  sampleConversations,
+  spansOf,
+} from "./conversation-fixtures";
+import { users, rooms, devices, directory } from "./account-fixtures";
+import { type ChatSession, conversationKey } from "../app/chat-session";
 
 /** How many older lines come at once. */
 const PAGE = 50;
@@ -44,10 +55,10 @@ export interface Options {
   delay?: number;
 }
 
-export class FakeSession implements Talk {
+export class FakeSession implements ChatSession {
   /** All that the page did, in order. */
-  readonly acts: Action[] = [];
-  standing: ConnectionState = "connected";
+  readonly sentActions: Action[] = [];
+  connectionState: ConnectionState = "connected";
   servers = [
     { name: "s1", is_up: true, is_current: false },
     { name: "s2", is_up: true, is_current: true },
@@ -55,15 +66,15 @@ export class FakeSession implements Talk {
   ];
   me = "bosun";
   /** Why nothing can be said; empty: it can. */
-  refusal = "";
-  rank: Role = "member";
+  rejection = "";
+  role: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
   guests = true;
   /** The accounts that can't post. */
   readOnly = ["account-radio"];
   /** The names of rooms that the user was just added to. */
   added: string[] = [];
-  #affairs: AccountState = {
+  #accountState: AccountState = {
     status: "idle",
     devices: [],
     resets: [],
@@ -77,70 +88,75 @@ export class FakeSession implements Talk {
     directory: { rooms: [], status: "idle" },
     read_only: null,
   };
-  #places = ship();
-  #front = this.#places[0];
-  #change = new Set<() => void>();
-  #calls = new Set<(call: ChatNotification) => void>();
-  #isTold = false;
+  #conversations = sampleConversations();
+  #active = this.#conversations[0];
+  #changeListeners = new Set<() => void>();
+  #notificationListeners = new Set<(call: ChatNotification) => void>();
+  #isChangePending = false;
   #seeksNew = false;
   #delay: number;
 
   constructor({ history = 0, delay = 40 }: Options = {}) {
     this.#delay = delay;
-    const deck = this.#places[0];
-    if (deck && history) deck.far = longAgo(history);
+    const deck = this.#conversations[0];
+    if (deck && history) deck.unloaded = olderMessages(history);
   }
 
   act(act: Action): void {
-    this.acts.push(act);
-    const front = this.#front;
-    if (act === "submit" || act === "submit_confirmed") this.#enter();
+    this.sentActions.push(act);
+    const conversation = this.#active;
+    if (act === "submit" || act === "submit_confirmed") this.#submit();
     else if (act === "load_older") this.#older();
-    else if (act === "load_first_unread") this.#toNew();
-    else if (act === "quit") this.standing = { closed: "" };
+    else if (act === "load_first_unread") this.#toFirstUnread();
+    else if (act === "quit") this.connectionState = { closed: "" };
     else if (act === "next_unread")
-      this.#go(this.#places.find((p) => p.calls > 0) ?? this.#places.find((p) => p.unread > 0 && !p.isMuted));
+      this.#go(
+        this.#conversations.find((p) => p.mentions > 0) ??
+          this.#conversations.find((p) => p.unread > 0 && !p.isMuted),
+      );
     else if ("set_draft" in act) {
-      if (front) front.draft = act.set_draft;
+      if (conversation) conversation.draft = act.set_draft;
       return;
-    } else if ("run_command" in act) this.#carryOut(act.run_command);
-    else if ("account" in act) this.#settle(act.account);
+    } else if ("run_command" in act) this.#execute(act.run_command);
+    else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
       // One can go to anybody who is seen, even if nothing was said to him yet.
       if ("person" in act.open && !this.place(act.open)) this.#find(act.open.person.replace("account-", "@"));
       else this.#go(this.place(act.open));
     } else if ("open_by_name" in act) this.#find(act.open_by_name);
     else if ("leave" in act) {
-      this.#places = this.#places.filter((place) => keyOf(place.conv) !== keyOf(act.leave));
-      if (front && !this.#places.includes(front)) this.#go(this.#places[0]);
+      this.#conversations = this.#conversations.filter(
+        (place) => conversationKey(place.conversationId) !== conversationKey(act.leave),
+      );
+      if (conversation && !this.#conversations.includes(conversation)) this.#go(this.#conversations[0]);
     } else if ("mute" in act || "unmute" in act) {
       const place = this.place("mute" in act ? act.mute : act.unmute);
       if (place) place.isMuted = "mute" in act;
     } else if ("mark_read" in act) {
-      if (front) front.unread = front.calls = 0;
+      if (conversation) conversation.unread = conversation.mentions = 0;
       return;
     } else if ("retry" in act) {
       const again = this.#take(act.retry);
-      if (again) this.#say(again.text);
+      if (again) this.#send(again.text);
     } else if ("dismiss" in act) this.#take(act.dismiss);
     this.changed();
   }
 
-  show(look: Viewport): Snapshot {
+  show(viewport: Viewport): Snapshot {
     return structuredClone({
       me: this.me,
       chat: this.chat,
       offers_password: false,
-      connection: this.standing,
+      connection: this.connectionState,
       servers: this.servers,
-      conversations: this.#places.map((place) => this.#entry(place)),
-      active: this.#front ? showFront(this.#front, look, this.rank) : null,
+      conversations: this.#conversations.map((place) => this.#entry(place)),
+      active: this.#active ? activeConversationOf(this.#active, viewport, this.role) : null,
       clock_ms: NOW,
     });
   }
 
-  affairs(): AccountState {
-    return structuredClone(this.#affairs);
+  accountState(): AccountState {
+    return structuredClone(this.#accountState);
   }
 
   allowsGuests(): boolean {
@@ -153,7 +169,7 @@ export class FakeSession implements Talk {
       word.startsWith("/") && word === before
         ? COMMANDS
         : word.startsWith("#")
-          ? this.#places.filter((p) => "room" in p.conv).map((p) => `#${p.name}`)
+          ? this.#conversations.filter((p) => "room" in p.conversationId).map((p) => `#${p.name}`)
           : ["cook", "skipper", "radio", "engineer", "mate"].map((nick) =>
               word.startsWith("@") ? `@${nick}` : nick,
             );
@@ -161,127 +177,131 @@ export class FakeSession implements Talk {
   }
 
   onChange(then: () => void): () => void {
-    this.#change.add(then);
-    return () => this.#change.delete(then);
+    this.#changeListeners.add(then);
+    return () => this.#changeListeners.delete(then);
   }
 
-  onCall(then: (call: ChatNotification) => void): () => void {
-    this.#calls.add(then);
-    return () => this.#calls.delete(then);
+  onNotification(then: (call: ChatNotification) => void): () => void {
+    this.#notificationListeners.add(then);
+    return () => this.#notificationListeners.delete(then);
   }
 
   // What happens on the ship.
 
   /** Somebody says something. */
-  hear(nick: string, text: string, conv: ConversationId = room("deck")): void {
-    const place = this.place(conv);
+  receive(nick: string, text: string, conversationId: ConversationId = room("deck")): void {
+    const place = this.place(conversationId);
     if (!place) return;
-    const said = line("message", nick, text);
-    place.lines.push(said);
-    const calls = said.mentions_me || "person" in conv;
-    if (place !== this.#front || document.hidden) {
+    const sent = line("message", nick, text);
+    place.lines.push(sent);
+    const mentions = sent.mentions_me || "person" in conversationId;
+    if (place !== this.#active || document.hidden) {
       place.unread += 1;
-      place.calls += Number(calls);
-      for (const then of calls ? this.#calls : [])
-        then({ conversation: conv, name: place.name, author: nick, text });
+      place.mentions += Number(mentions);
+      for (const then of mentions ? this.#notificationListeners : [])
+        then({ conversation: conversationId, name: place.name, author: nick, text });
     }
     this.changed();
   }
 
   /** Puts a line of any kind into the conversation in front. */
   put(line: TimelineEntry): void {
-    this.#front?.lines.push(line);
+    this.#active?.lines.push(line);
     this.changed();
   }
 
-  place(conv: ConversationId): Place | undefined {
-    return this.#places.find((place) => keyOf(place.conv) === keyOf(conv));
+  place(conversationId: ConversationId): FakeConversation | undefined {
+    return this.#conversations.find(
+      (place) => conversationKey(place.conversationId) === conversationKey(conversationId),
+    );
   }
 
   /** Tells the page of a change, once for all that happens now. */
   changed(): void {
-    if (this.#isTold) return;
-    this.#isTold = true;
+    if (this.#isChangePending) return;
+    this.#isChangePending = true;
     const tell = () => {
-      this.#isTold = false;
-      for (const then of this.#change) then();
+      this.#isChangePending = false;
+      for (const then of this.#changeListeners) then();
     };
     if (document.hidden) setTimeout(tell, 50);
     else requestAnimationFrame(tell);
   }
 
-  #entry(place: Place): ConversationSummary {
-    const isSeen = place === this.#front;
-    const isStill = place.isMuted && "person" in place.conv;
+  #entry(place: FakeConversation): ConversationSummary {
+    const isSeen = place === this.#active;
+    const isStill = place.isMuted && "person" in place.conversationId;
     return {
-      id: place.conv,
+      id: place.conversationId,
       name: place.name,
       unread: isSeen || place.isMuted ? 0 : Math.min(place.unread, 100),
-      mentions: isSeen || isStill ? 0 : place.calls,
+      mentions: isSeen || isStill ? 0 : place.mentions,
       is_muted: place.isMuted,
       is_active: isSeen,
       has_draft: place.draft !== "",
-      is_private: place.isClosed,
+      is_private: place.isPrivate,
       is_new: this.added.includes(place.name),
     };
   }
 
-  #go(place: Place | undefined): void {
-    if (place) this.#front = place;
+  #go(place: FakeConversation | undefined): void {
+    if (place) this.#active = place;
   }
 
   #find(name: string): void {
-    const conv = name.startsWith("@") ? person(name.slice(1)) : room(name.replace(/^#/, ""));
-    if (!this.place(conv)) {
+    const conversationId = name.startsWith("@") ? person(name.slice(1)) : room(name.replace(/^#/, ""));
+    if (!this.place(conversationId)) {
       const bare = name.replace(/^[#@]/, "");
-      const lines = "room" in conv ? [line("event", "bosun", "bosun joined")] : [];
-      const made = place(conv, bare, { lines, people: [] });
-      this.#places.splice(
-        "room" in conv ? this.#places.findIndex((p) => "person" in p.conv) : this.#places.length,
+      const lines = "room" in conversationId ? [line("event", "bosun", "bosun joined")] : [];
+      const made = place(conversationId, bare, { lines, people: [] });
+      this.#conversations.splice(
+        "room" in conversationId
+          ? this.#conversations.findIndex((p) => "person" in p.conversationId)
+          : this.#conversations.length,
         0,
         made,
       );
     }
-    this.#go(this.place(conv));
+    this.#go(this.place(conversationId));
   }
 
   #older(): void {
-    const front = this.#front;
-    if (!front || front.isComing || !front.far.length) return;
-    front.isComing = true;
+    const conversation = this.#active;
+    if (!conversation || conversation.isLoading || !conversation.unloaded.length) return;
+    conversation.isLoading = true;
     setTimeout(() => {
-      front.lines.unshift(...front.far.splice(-PAGE));
-      front.isComing = false;
-      if (this.#seeksNew) this.#toNew();
+      conversation.lines.unshift(...conversation.unloaded.splice(-PAGE));
+      conversation.isLoading = false;
+      if (this.#seeksNew) this.#toFirstUnread();
       this.changed();
     }, this.#delay);
   }
 
   /** Fetches older lines until the first new one is here. */
-  #toNew(): void {
-    this.#seeksNew = this.#front?.far.some((line) => line.is_first_unread) ?? false;
+  #toFirstUnread(): void {
+    this.#seeksNew = this.#active?.unloaded.some((line) => line.is_first_unread) ?? false;
     if (this.#seeksNew) this.#older();
   }
 
-  #enter(): void {
-    const front = this.#front;
-    const draft = front?.draft.trim();
-    if (!front || !draft) return;
-    front.draft = "";
-    if (!this.#carryOut(draft)) front.draft = draft;
+  #submit(): void {
+    const conversation = this.#active;
+    const draft = conversation?.draft.trim();
+    if (!conversation || !draft) return;
+    conversation.draft = "";
+    if (!this.#execute(draft)) conversation.draft = draft;
   }
 
   /** Says it, or carries it out. Returns whether it was understood. */
-  #carryOut(draft: string): boolean {
-    const front = this.#front;
-    if (!front) return true;
+  #execute(draft: string): boolean {
+    const conversation = this.#active;
+    if (!conversation) return true;
     const [, word, rest = ""] = /^\/(\w+)\s*([^]*)$/.exec(draft) ?? [];
-    if (word === undefined) this.#say(spansOf(draft));
-    else if (word === "me") this.#say(spansOf(rest), "emote");
-    else if (word === "notice") this.#say(spansOf(rest), "notice");
+    if (word === undefined) this.#send(spansOf(draft));
+    else if (word === "me") this.#send(spansOf(rest), "emote");
+    else if (word === "notice") this.#send(spansOf(rest), "notice");
     else if (word === "nick") this.me = rest;
-    else if (word === "topic" && rest) front.topic = rest;
-    else if (word === "quit") this.standing = { closed: "" };
+    else if (word === "topic" && rest) conversation.topic = rest;
+    else if (word === "quit") this.connectionState = { closed: "" };
     else if (word === "join" || word === "msg") this.#find(word === "msg" ? `@${rest}` : rest);
     else if (word === "help") this.put(line("info", "", `\`\`\`\n${HELP}\n\`\`\``));
     else if (COMMANDS.includes(`/${word}`)) this.put(line("info", "", `/${word}: done`));
@@ -294,45 +314,47 @@ export class FakeSession implements Talk {
     return true;
   }
 
-  #settle(affair: AccountAction): void {
-    const affairs = this.#affairs;
-    if (affair === "load_directory") affairs.directory = { rooms: directory(), status: "done" };
-    if (typeof affair === "string") return;
-    if ("load_read_only" in affair) {
-      const { room, account } = affair.load_read_only;
-      affairs.read_only = { room, account, is_read_only: this.readOnly.includes(account) };
+  #handleAccountAction(request: AccountAction): void {
+    const accountState = this.#accountState;
+    if (request === "load_directory") accountState.directory = { rooms: directory(), status: "done" };
+    if (typeof request === "string") return;
+    if ("load_read_only" in request) {
+      const { room, account } = request.load_read_only;
+      accountState.read_only = { room, account, is_read_only: this.readOnly.includes(account) };
       return;
     }
-    affairs.status = "pending";
+    accountState.status = "pending";
     setTimeout(() => {
-      if ("register" in affair) {
-        const [name, password] = affair.register;
-        affairs.status =
+      if ("register" in request) {
+        const [name, password] = request.register;
+        accountState.status =
           password.length < 8 ? { failed: "a password must have at least 8 characters" } : "done";
-        if (affairs.status === "done") affairs.devices = devices(name);
-      } else if ("create_room" in affair) {
-        const { name } = affair.create_room;
+        if (accountState.status === "done") accountState.devices = devices(name);
+      } else if ("create_room" in request) {
+        const { name } = request.create_room;
         const isTaken = directory().some((room) => room.name === name);
-        affairs.status = isTaken ? { failed: `The name ${name} is taken. Choose another one.` } : "done";
+        accountState.status = isTaken ? { failed: `The name ${name} is taken. Choose another one.` } : "done";
         if (!isTaken) this.#find(name);
       } else {
-        if ("revoke_device" in affair)
-          affairs.devices = affairs.devices.filter((device) => device.id !== affair.revoke_device);
-        if ("invite" in affair) this.#invite(...affair.invite);
-        if ("revoke_invitation" in affair)
-          affairs.invitations = affairs.invitations.filter(({ id }) => id !== affair.revoke_invitation);
-        if ("set_chat_name" in affair) this.chat.name = affair.set_chat_name || null;
-        affairs.status = "done";
+        if ("revoke_device" in request)
+          accountState.devices = accountState.devices.filter((device) => device.id !== request.revoke_device);
+        if ("invite" in request) this.#invite(...request.invite);
+        if ("revoke_invitation" in request)
+          accountState.invitations = accountState.invitations.filter(
+            ({ id }) => id !== request.revoke_invitation,
+          );
+        if ("set_chat_name" in request) this.chat.name = request.set_chat_name || null;
+        accountState.status = "done";
       }
       this.changed();
     }, this.#delay);
   }
 
   #invite(roomId: string | null, people: number): void {
-    const affairs = this.#affairs;
+    const accountState = this.#accountState;
     const room = roomId === null ? null : (this.place({ room: roomId })?.name ?? null);
     const created = {
-      id: String(this.acts.length).padStart(12, "0"),
+      id: String(this.sentActions.length).padStart(12, "0"),
       creator: this.me,
       has_room: room !== null,
       room,
@@ -342,70 +364,72 @@ export class FakeSession implements Talk {
       admits_newcomers: this.chat.can_invite,
     };
     // The address of another server, as after a failover.
-    affairs.links = ["http://127.0.0.1:7402/#join/000038n377p41b4z2fw0n4rp1j"];
-    affairs.created_invitation = created;
-    affairs.invitations.unshift(created);
+    accountState.links = ["http://127.0.0.1:7402/#join/000038n377p41b4z2fw0n4rp1j"];
+    accountState.created_invitation = created;
+    accountState.invitations.unshift(created);
   }
 
   /** The cluster belongs to the person at this page. */
   own(): void {
-    Object.assign(this.#affairs, {
+    Object.assign(this.#accountState, {
       is_owner: true,
       devices: devices(this.me),
-      users: crew(),
-      rooms: decks(),
+      users: users(),
+      rooms: rooms(),
     });
-    this.rank = "founder";
+    this.role = "founder";
     Object.assign(this.chat, { is_owner: true, can_invite: true });
     this.changed();
   }
 
-  #say(text: TimelineEntry["text"], kind: TimelineEntry["kind"] = "message"): void {
-    const said: TimelineEntry = { ...line(kind, this.me, text), delivery: "sending" };
-    if (said.author) said.author.is_me = true;
-    this.put(said);
-    if (this.standing !== "connected") return;
+  #send(text: TimelineEntry["text"], kind: TimelineEntry["kind"] = "message"): void {
+    const sent: TimelineEntry = { ...line(kind, this.me, text), delivery: "sending" };
+    if (sent.author) sent.author.is_me = true;
+    this.put(sent);
+    if (this.connectionState !== "connected") return;
     setTimeout(() => {
-      said.delivery = this.refusal ? { rejected: this.refusal } : "replicated";
+      sent.delivery = this.rejection ? { rejected: this.rejection } : "replicated";
       this.changed();
     }, this.#delay);
   }
 
   #take(id: number): TimelineEntry | undefined {
-    const lines = this.#front?.lines ?? [];
+    const lines = this.#active?.lines ?? [];
     const at = lines.findIndex((line) => line.id === id);
     return at < 0 ? undefined : lines.splice(at, 1)[0];
   }
 }
 
-function showFront(place: Place, look: Viewport, rank: Role): ActiveConversation {
+function activeConversationOf(place: FakeConversation, viewport: Viewport, role: Role): ActiveConversation {
   const found =
-    look.last === null
+    viewport.last === null
       ? -1
-      : place.lines.findIndex((line) => line.id === look.last && line.delivery !== "sending");
+      : place.lines.findIndex((line) => line.id === viewport.last && line.delivery !== "sending");
   const end = found < 0 ? place.lines.length : found + 1;
-  const start = Math.max(0, end - look.count);
-  const { conv, name, topic, pins, people, draft, silence } = place;
+  const start = Math.max(0, end - viewport.count);
+  const { conversationId, name, topic, pins, people, draft, readOnlyReason } = place;
   const here = people.filter((one) => one.presence === "online").length;
-  const firstNew = place.lines.findIndex((line) => line.is_first_unread);
+  const firstUnread = place.lines.findIndex((line) => line.is_first_unread);
   return {
-    id: conv,
+    id: conversationId,
     name,
     topic,
     pins,
     draft,
     entries: place.lines.slice(start, end),
-    history: start > 0 ? "loaded" : place.isComing ? "loading" : place.far.length ? "unloaded" : "complete",
+    history:
+      start > 0 ? "loaded" : place.isLoading ? "loading" : place.unloaded.length ? "unloaded" : "complete",
     newer: place.lines.length - end,
-    first_unread: place.lines[firstNew]?.id ?? null,
-    has_unread_above: place.far.some((line) => line.is_first_unread) || (firstNew >= 0 && firstNew < start),
+    first_unread: place.lines[firstUnread]?.id ?? null,
+    has_unread_above:
+      place.unloaded.some((line) => line.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
     members: { total: people.length, online: here, people },
-    is_private: place.isClosed,
-    role: "room" in conv ? rank : null,
-    read_only_reason: silence,
+    is_private: place.isPrivate,
+    role: "room" in conversationId ? role : null,
+    read_only_reason: readOnlyReason,
     draft_has_password: false,
     is_draft_pending: false,
-    rules: [place.isClosed ? "invited" : "open", "listed", "all"],
+    rules: [place.isPrivate ? "invited" : "open", "listed", "all"],
   };
 }
 

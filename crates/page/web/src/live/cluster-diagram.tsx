@@ -1,13 +1,13 @@
 // The servers, what links them, and the people around each.
 
-import { type Status, isUp, linkOf, namesOf, pairsOf, people } from "./status";
+import { type Status, isUp, linkOf, namesOf, pairsOf, formatUsers } from "./status";
 
 const WIDTH = 520;
 const RADIUS = 25;
 /** Most dots around a server: each is a person, or several if there are many. */
 const DOTS = 26;
 
-interface Place {
+interface Position {
   status: Status;
   x: number;
   y: number;
@@ -15,13 +15,13 @@ interface Place {
   out: number;
 }
 
-export function Picture({ all }: { all: Status[] }) {
-  const places = all.map((status, at): Place => {
+export function ClusterDiagram({ all }: { all: Status[] }) {
+  const positions = all.map((status, at): Position => {
     const out = (at / all.length) * 2 * Math.PI - Math.PI / 2;
     return { status, out, x: WIDTH / 2 + 160 * Math.cos(out), y: 108 * Math.sin(out) };
   });
   const down = all.filter((one) => !isUp(one));
-  const heights = places.map((place) => place.y);
+  const heights = positions.map((position) => position.y);
   // With room for the names above and below.
   const top = Math.min(...heights) - RADIUS - 56;
   const height = Math.max(...heights) + RADIUS + 60 - top;
@@ -34,17 +34,17 @@ export function Picture({ all }: { all: Status[] }) {
       role="img"
       aria-label={words}
     >
-      {pairsOf(places).map(([a, b]) => (
+      {pairsOf(positions).map(([a, b]) => (
         <Line key={`${a.status.server} ${b.status.server}`} a={a} b={b} hasTime={all.length < 5} />
       ))}
-      {places.map((place) => (
-        <Server key={place.status.server} place={place} each={each} />
+      {positions.map((position) => (
+        <Server key={position.status.server} position={position} each={each} />
       ))}
     </svg>
   );
 }
 
-function Line({ a, b, hasTime }: { a: Place; b: Place; hasTime: boolean }) {
+function Line({ a, b, hasTime }: { a: Position; b: Position; hasTime: boolean }) {
   const link = linkOf(a.status, b.status);
   const isLinked = link?.state === "up";
   const path = { x1: a.x, y1: a.y, x2: b.x, y2: b.y };
@@ -62,7 +62,7 @@ function Line({ a, b, hasTime }: { a: Place; b: Place; hasTime: boolean }) {
   );
 }
 
-function Server({ place: { status, x, y, out }, each }: { place: Place; each: number }) {
+function Server({ position: { status, x, y, out }, each }: { position: Position; each: number }) {
   const count = status.sessions ?? 0;
   const dots = Array.from({ length: Math.ceil(count / each) }, (_, at) => {
     // The dots begin at the outer side, so that the links stay free.
@@ -87,7 +87,7 @@ function Server({ place: { status, x, y, out }, each }: { place: Place; each: nu
         {status.server}
       </text>
       <text x={x} y={at + 17}>
-        {isUp(status) ? people(count) : "down"}
+        {isUp(status) ? formatUsers(count) : "down"}
       </text>
     </g>
   );

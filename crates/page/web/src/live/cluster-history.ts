@@ -1,7 +1,16 @@
 // What happened since the page was opened, told from what changed between two answers.
 
-import { lasting } from "../app/util/time-format";
-import { type Status, isUp, linkOf, messagesOf, namesOf, pairsOf, people, peopleOf } from "./status";
+import { formatDuration } from "../app/util/time-format";
+import {
+  type Status,
+  isUp,
+  linkOf,
+  messageCount,
+  namesOf,
+  pairsOf,
+  formatUsers,
+  sessionCount,
+} from "./status";
 
 /** Most events that are remembered. */
 const EVENTS = 50;
@@ -20,10 +29,10 @@ export interface Event {
 /** One second: how many messages there were, and whether all servers answered. */
 export interface Second {
   messages: number;
-  isWhole: boolean;
+  areAllUp: boolean;
 }
 
-export class Story {
+export class ClusterHistory {
   all: Status[] = [];
   /** Since when nobody answers; 0: somebody does. */
   lostAt = 0;
@@ -34,17 +43,17 @@ export class Story {
   /** Since when each server is down. */
   readonly downSince = new Map<string, number>();
   #lastId = 0;
-  #told = 0;
+  #lastSampleAt = 0;
   /** The people who were on a server when it went, until as many are connected again. */
   #lost: { event: Event; server: string; before: Status[] } | null = null;
 
   /** Takes in an answer. */
-  take(all: Status[], now: number): void {
+  update(all: Status[], now: number): void {
     this.lostAt = 0;
     const before = new Map(this.all.map((one) => [one.server, one]));
     for (const one of all) {
       const last = before.get(one.server);
-      if (last && isUp(last) !== isUp(one)) this.#turn(last, one, now);
+      if (last && isUp(last) !== isUp(one)) this.#recordUpOrDown(last, one, now);
       else if (last && last.state !== one.state)
         this.#add(`${one.server} changed from ${last.state} to ${one.state}.`, now, one.state !== "ready");
       if (!last && !isUp(one)) this.downSince.set(one.server, 0);
@@ -52,31 +61,35 @@ export class Story {
     for (const [a, b] of pairsOf(all)) this.#link(before, a, b, now);
     this.#count(all, now);
     this.all = all;
-    this.#welcome(now);
+    this.#recordReconnects(now);
   }
 
   /** Nobody answers: the page's own server is gone, and nothing is known of the others. */
-  lose(server: string, now: number): void {
+  markUnreachable(server: string, now: number): void {
     if (this.lostAt) return;
     const gone = (one: Status): Status => ({ server, address: one.address, state: "down" });
-    this.take(
+    this.update(
       this.all.map((one) => (one.server === server ? gone(one) : one)),
       now,
     );
     this.lostAt = now;
   }
 
-  #turn(last: Status, one: Status, now: number) {
+  #recordUpOrDown(last: Status, one: Status, now: number) {
     if (isUp(one)) {
       const since = this.downSince.get(one.server);
       this.downSince.delete(one.server);
-      this.#add(`${one.server} is back up${since ? ` after ${lasting(now - since)}` : ""}.`, now, false);
+      this.#add(
+        `${one.server} is back up${since ? ` after ${formatDuration(now - since)}` : ""}.`,
+        now,
+        false,
+      );
       return;
     }
     this.downSince.set(one.server, now);
     const left = last.sessions ?? 0;
     const event = this.#add(
-      `${one.server} stopped responding.${left ? ` ${people(left)} ${left === 1 ? "was" : "were"} connected to it.` : ""}`,
+      `${one.server} stopped responding.${left ? ` ${formatUsers(left)} ${left === 1 ? "was" : "were"} connected to it.` : ""}`,
       now,
       true,
     );
@@ -93,20 +106,20 @@ export class Story {
   }
 
   /** Tells once all who were on a dead server are somewhere else. */
-  #welcome(now: number) {
+  #recordReconnects(now: number) {
     if (!this.#lost) return;
     const { event, server: lost, before } = this.#lost;
     // If the lost server is back already, it started with nobody.
     const had = ({ server }: Status) =>
-      server === lost ? 0 : peopleOf(before.filter((one) => one.server === server));
+      server === lost ? 0 : sessionCount(before.filter((one) => one.server === server));
     const gained = this.all.filter((one) => (one.sessions ?? 0) > had(one));
-    const areBack = peopleOf(this.all) >= peopleOf(before);
+    const areBack = sessionCount(this.all) >= sessionCount(before);
     if (areBack) {
       this.events = this.events.map((one) =>
         one.id === event.id
           ? {
               ...one,
-              text: `${one.text} They reconnected to ${namesOf(gained)} within ${lasting(Math.max(1000, now - event.at))}.`,
+              text: `${one.text} They reconnected to ${namesOf(gained)} within ${formatDuration(Math.max(1000, now - event.at))}.`,
             }
           : one,
       );
@@ -115,11 +128,11 @@ export class Story {
   }
 
   #count(all: Status[], now: number) {
-    const [before, messages] = [messagesOf(this.all), messagesOf(all)];
-    const passed = this.#told ? Math.max(1, (now - this.#told) / 1000) : 0;
-    this.#told = now;
+    const [before, messages] = [messageCount(this.all), messageCount(all)];
+    const passed = this.#lastSampleAt ? Math.max(1, (now - this.#lastSampleAt) / 1000) : 0;
+    this.#lastSampleAt = now;
     if (passed)
-      this.seconds.push({ messages: Math.max(0, messages - before) / passed, isWhole: all.every(isUp) });
+      this.seconds.push({ messages: Math.max(0, messages - before) / passed, areAllUp: all.every(isUp) });
     this.seconds.splice(0, this.seconds.length - SECONDS);
   }
 

@@ -1,10 +1,10 @@
 // The cluster, for those who run it: one look says whether all is well, and what happened when it was not. It only
 // shows.
 
-import { lasting } from "../app/util/time-format";
-import { Picture } from "./cluster-diagram";
-import { type Status, isUp, verdictOf } from "./status";
-import { SECONDS, type Story } from "./cluster-history";
+import { formatDuration } from "../app/util/time-format";
+import { ClusterDiagram } from "./cluster-diagram";
+import { type Status, isUp, summarize } from "./status";
+import { SECONDS, type ClusterHistory } from "./cluster-history";
 
 /** Certificates that end sooner than this are mentioned. */
 const CERTIFICATE_DAYS = 30;
@@ -12,9 +12,9 @@ const CERTIFICATE_DAYS = 30;
 const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });
 const number = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 
-export function Page({ story, now }: { story: Story; now: number }) {
-  const { all, events, seconds } = story;
-  const { title, more, isBad } = story.lostAt ? silent(story.lostAt) : verdictOf(all);
+export function Dashboard({ clusterHistory, now }: { clusterHistory: ClusterHistory; now: number }) {
+  const { all, events, seconds } = clusterHistory;
+  const { title, more, isBad } = clusterHistory.lostAt ? unreachable(clusterHistory.lostAt) : summarize(all);
   document.title = `${title} · chatty`;
   return (
     <main class="live">
@@ -25,7 +25,7 @@ export function Page({ story, now }: { story: Story; now: number }) {
         <p>{more}</p>
       </header>
       <section aria-label="Servers and links">
-        <Picture all={all} />
+        <ClusterDiagram all={all} />
       </section>
       <section>
         <h2>Servers</h2>
@@ -40,14 +40,19 @@ export function Page({ story, now }: { story: Story; now: number }) {
           </thead>
           <tbody>
             {all.map((one) => (
-              <Row key={one.server} status={one} since={story.downSince.get(one.server) ?? 0} now={now} />
+              <Row
+                key={one.server}
+                status={one}
+                since={clusterHistory.downSince.get(one.server) ?? 0}
+                now={now}
+              />
             ))}
           </tbody>
         </table>
       </section>
       <section class="wide">
         <h2>Messages per second: {number.format(seconds.at(-1)?.messages ?? 0)}</h2>
-        <Bars story={story} />
+        <Bars clusterHistory={clusterHistory} />
       </section>
       <section class="wide">
         <h2>Events since you opened this page</h2>
@@ -65,7 +70,7 @@ export function Page({ story, now }: { story: Story; now: number }) {
   );
 }
 
-const silent = (since: number) => ({
+const unreachable = (since: number) => ({
   title: "This page can't reach any server.",
   more: `Showing data from ${clock.format(since)}.`,
   isBad: true,
@@ -87,7 +92,7 @@ function Row({ status, since, now }: { status: Status; since: number; now: numbe
       <tr>
         <th scope="row">{server}</th>
         <td colSpan={3} class="bad">
-          {since ? `down for ${lasting(now - since)}` : (reason ?? "down")}
+          {since ? `down for ${formatDuration(now - since)}` : (reason ?? "down")}
         </td>
       </tr>
     );
@@ -107,12 +112,12 @@ function Row({ status, since, now }: { status: Status; since: number; now: numbe
       </th>
       <td>{number.format(sessions)}</td>
       <td class={lag ? "bad" : ""}>{number.format(lag)}</td>
-      <td>{lasting(uptime_s * 1000)}</td>
+      <td>{formatDuration(uptime_s * 1000)}</td>
     </tr>
   );
 }
 
-function Bars({ story: { seconds } }: { story: Story }) {
+function Bars({ clusterHistory: { seconds } }: { clusterHistory: ClusterHistory }) {
   const most = Math.max(1, ...seconds.map((second) => second.messages));
   const height = 64;
   return (
@@ -122,12 +127,12 @@ function Bars({ story: { seconds } }: { story: Story }) {
       preserveAspectRatio="none"
       aria-hidden="true"
     >
-      {seconds.map(({ messages, isWhole }, at) => {
+      {seconds.map(({ messages, areAllUp }, at) => {
         const high = Math.max(2, (messages / most) * height);
         return (
           <rect
             key={at}
-            class={isWhole ? "" : "bad"}
+            class={areAllUp ? "" : "bad"}
             x={(SECONDS - seconds.length + at) * 10 + 1}
             width="8"
             y={height - high}

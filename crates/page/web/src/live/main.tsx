@@ -2,25 +2,25 @@
 
 import "./live.css";
 import { render } from "preact";
-import { Page } from "./dashboard";
-import { Source } from "./status-client";
-import { Story } from "./cluster-history";
+import { Dashboard } from "./dashboard";
+import { StatusClient } from "./status-client";
+import { ClusterHistory } from "./cluster-history";
 
 const EVERY_MS = 1000;
 
-const [source, story] = [new Source(), new Story()];
+const [client, clusterHistory] = [new StatusClient(), new ClusterHistory()];
 
-async function look(): Promise<void> {
+async function poll(): Promise<void> {
   const began = performance.now();
-  const all = await source.ask();
-  if (all) story.take(all, Date.now());
-  else story.lose(source.name, Date.now());
-  render(<Page story={story} now={Date.now()} />, document.body);
+  const all = await client.ask();
+  if (all) clusterHistory.update(all, Date.now());
+  else clusterHistory.markUnreachable(client.name, Date.now());
+  render(<Dashboard clusterHistory={clusterHistory} now={Date.now()} />, document.body);
   setTimeout(again, Math.max(0, EVERY_MS - (performance.now() - began)));
 }
 
 function again(): void {
-  look().catch((error: unknown) => {
+  poll().catch((error: unknown) => {
     const why = error instanceof Error ? error.message : String(error);
     render(
       <main class="live">
@@ -35,5 +35,5 @@ function again(): void {
 addEventListener("hashchange", () => {
   location.reload();
 });
-await source.begin();
+await client.begin();
 again();

@@ -4,9 +4,9 @@
 import type { Status } from "./status";
 
 /** How long to wait for a server, which itself waits for others that do not answer. */
-const PATIENCE_MS = 3000;
-const KEPT = "chatty.cluster";
-const PASS = "chatty.live";
+const TIMEOUT_MS = 3000;
+const CLUSTER_KEY = "chatty.cluster";
+const ACCESS_KEY = "chatty.live";
 
 interface Cluster {
   name: string;
@@ -14,41 +14,43 @@ interface Cluster {
 }
 
 /** Not everybody may see this. The message says how to get access. */
-export class Refusal extends Error {}
+export class AccessDenied extends Error {}
 
-export class Source {
+export class StatusClient {
   /** This page's own server. */
   name = "";
   #pages: string[] = [];
-  #pass = "";
+  #accessKey = "";
 
   /** Learns the pages of the other servers, or takes those that were kept last time. */
   async begin(): Promise<void> {
-    this.#pass = location.hash.slice(1) || read(PASS);
-    write(PASS, this.#pass);
+    this.#accessKey = location.hash.slice(1) || read(ACCESS_KEY);
+    write(ACCESS_KEY, this.#accessKey);
     // The pass must stand in no address that is shown or passed on.
     history.replaceState(null, "", location.pathname);
-    const cluster = await ask("/cluster.json").catch(() => JSON.parse(read(KEPT) || "null") as unknown);
+    const cluster = await ask("/cluster.json").catch(
+      () => JSON.parse(read(CLUSTER_KEY) || "null") as unknown,
+    );
     if (cluster === null) return;
-    write(KEPT, JSON.stringify(cluster));
-    this.#take(cluster as Cluster);
+    write(CLUSTER_KEY, JSON.stringify(cluster));
+    this.#setCluster(cluster as Cluster);
   }
 
   /** What the servers tell; null if none answers this page. */
   async ask(): Promise<Status[] | null> {
-    const pass = this.#pass && `?key=${this.#pass}`;
+    const query = this.#accessKey && `?key=${this.#accessKey}`;
     for (const page of ["", ...this.#pages]) {
       try {
-        return (await ask(`${page}/live.json${pass}`)) as Status[];
+        return (await ask(`${page}/live.json${query}`)) as Status[];
       } catch (error) {
         // If another server refuses, the next one may still answer.
-        if (error instanceof Refusal && !page) throw error;
+        if (error instanceof AccessDenied && !page) throw error;
       }
     }
     return null;
   }
 
-  #take({ name, pages }: Cluster) {
+  #setCluster({ name, pages }: Cluster) {
     this.name = name;
     this.#pages = pages.filter((page) => page !== location.origin);
   }
@@ -71,8 +73,8 @@ function write(name: string, value: string): void {
 }
 
 async function ask(address: string): Promise<unknown> {
-  const answer = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(PATIENCE_MS) });
-  if (answer.status === 403) throw new Refusal(await answer.text());
+  const answer = await fetch(address, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MS) });
+  if (answer.status === 403) throw new AccessDenied(await answer.text());
   if (!answer.ok) throw new Error(String(answer.status));
   return answer.json();
 }

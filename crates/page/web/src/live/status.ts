@@ -30,10 +30,10 @@ export interface Status {
 export const isUp = (status: Status) => status.state !== "down";
 
 /** The people on all servers. */
-export const peopleOf = (all: Status[]) => all.reduce((sum, one) => sum + (one.sessions ?? 0), 0);
+export const sessionCount = (all: Status[]) => all.reduce((sum, one) => sum + (one.sessions ?? 0), 0);
 
 /** How many messages there are, by the server that has most of them. */
-export const messagesOf = (all: Status[]) =>
+export const messageCount = (all: Status[]) =>
   Math.max(0, ...all.map((one) => (one.rooms ?? []).reduce((sum, room) => sum + room.messages, 0)));
 
 /** What two servers see of each other. The worse of both, since a link needs two. */
@@ -54,9 +54,9 @@ export function namesOf(all: Status[]): string {
 
 const plural = (count: number, one: string, many: string) => `${String(count)} ${count === 1 ? one : many}`;
 
-export const people = (count: number) => plural(count, "user", "users");
+export const formatUsers = (count: number) => plural(count, "user", "users");
 
-export interface Verdict {
+export interface Summary {
   title: string;
   more: string;
   /** Whether people notice it. */
@@ -64,22 +64,22 @@ export interface Verdict {
 }
 
 /** One look says whether all is well. */
-export function verdictOf(all: Status[]): Verdict {
+export function summarize(all: Status[]): Summary {
   const [up, down] = [all.filter(isUp), all.filter((one) => !isUp(one))];
   if (!up.length)
     return { title: "All servers are down.", more: "Messages are queued on users' devices.", isBad: true };
-  const isMost = 2 * up.length > all.length;
-  const more = `${disksOf(up)} ${people(peopleOf(all))} ${peopleOf(all) === 1 ? "is" : "are"} connected.`;
+  const hasQuorum = 2 * up.length > all.length;
+  const more = `${replicationOf(up)} ${formatUsers(sessionCount(all))} ${sessionCount(all) === 1 ? "is" : "are"} connected.`;
   const odd = up.find((one) => one.state !== "ready");
   const cut = pairsOf(up).find(([a, b]) => linkOf(a, b)?.state !== "up");
   if (down.length) {
-    const others = isMost
+    const others = hasQuorum
       ? `${namesOf(up)} ${up.length > 1 ? "are" : "is"} still running.`
       : `Only ${namesOf(up)} ${up.length > 1 ? "are" : "is"} running.`;
     return {
       title: `${namesOf(down)} ${down.length > 1 ? "are" : "is"} down. ${others}`,
       more,
-      isBad: !isMost,
+      isBad: !hasQuorum,
     };
   }
   if (odd) return { title: `${odd.server}: ${odd.state}.`, more, isBad: false };
@@ -92,7 +92,7 @@ export function verdictOf(all: Status[]): Verdict {
   return { title: "All servers are healthy.", more, isBad: false };
 }
 
-function disksOf(up: Status[]): string {
+function replicationOf(up: Status[]): string {
   const lag = up.reduce((sum, one) => sum + (one.lag ?? 0), 0);
   if (lag) return `${plural(lag, "event is", "events are")} waiting to be replicated.`;
   return `${namesOf(up)} ${up.length > 1 ? "have" : "has"} every message on disk.`;

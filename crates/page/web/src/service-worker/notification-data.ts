@@ -2,7 +2,7 @@
 
 import type { ConversationId } from "../types.js";
 
-export interface Called {
+export interface NotificationData {
   /** Where somebody was called. */
   go: ConversationId;
   /** The address of that conversation, for a page that is opened for it. */

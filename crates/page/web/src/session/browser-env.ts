@@ -2,11 +2,11 @@
 
 import init from "../../machine/chatty_page.js";
 import type { Network } from "./connections.js";
-import type { Shelf } from "./storage.js";
+import type { StorageEnv } from "./storage.js";
 import type { ConversationId } from "../types.js";
 
 /** What happens to a page. */
-export interface Watch {
+export interface PageListener {
   /** Somebody can see it again. */
   seen(): void;
   /** Nobody can. */
@@ -16,33 +16,33 @@ export interface Watch {
   /** It may be gone in a moment. */
   ends(): void;
   /** Somebody tapped on a notification of this conversation. */
-  called(conv: ConversationId): void;
+  notification_clicked(conversation: ConversationId): void;
 }
 
 /** A page of a browser. */
-export interface Tab extends Network, Shelf {
+export interface BrowserEnv extends Network, StorageEnv {
   /** Where it came from: `https://chat.example.org`. */
   origin: string;
   /** 64 random bits. */
   seed(): bigint;
-  watch(watch: Watch): void;
+  watch(watch: PageListener): void;
   /** Loads this page again, with all that was kept. */
-  begin_anew(): void;
+  restart(): void;
   /** Calls back before the next picture, or soon if nothing is drawn. */
-  next_picture(then: () => void): void;
+  next_frame(then: () => void): void;
 }
 
 /** If a page fails again within this time it stays as it is, for somebody to look at. */
-const ANEW_MS = 60_000;
+const RESTART_INTERVAL_MS = 60_000;
 
 /** A hidden page gets no pictures, but its title still counts new lines. */
-const NO_PICTURE_MS = 100;
+const NO_FRAME_MS = 100;
 
 /** The build puts the name of the wasm file here. */
 declare const MACHINE: string;
 
 /** The tab in which this runs, ready for a session. */
-export async function browser(): Promise<Tab> {
+export async function browser(): Promise<BrowserEnv> {
   await init({ module_or_path: MACHINE });
   // Chrome prepares a page that somebody may open in a moment, but gives it no locks until he does. Without them, its
   // person would begin as somebody new.
@@ -100,27 +100,27 @@ export async function browser(): Promise<Tab> {
       (navigator.serviceWorker as ServiceWorkerContainer | undefined)?.addEventListener(
         "message",
         ({ data }: MessageEvent<{ go: ConversationId }>) => {
-          watch.called(data.go);
+          watch.notification_clicked(data.go);
         },
       );
     },
-    begin_anew() {
+    restart() {
       const before = Number(sessionStorage.getItem("chatty anew"));
-      if (Date.now() - before < ANEW_MS) return;
+      if (Date.now() - before < RESTART_INTERVAL_MS) return;
       sessionStorage.setItem("chatty anew", String(Date.now()));
       location.reload();
     },
-    next_picture,
+    next_frame,
   };
 }
 
 /** See [`Tab`]. A page may become hidden between this call and the picture. */
-export function next_picture(then: () => void): void {
+export function next_frame(then: () => void): void {
   const tell = () => {
     clearTimeout(timer);
     cancelAnimationFrame(picture);
     then();
   };
-  const timer = setTimeout(tell, NO_PICTURE_MS);
+  const timer = setTimeout(tell, NO_FRAME_MS);
   const picture = requestAnimationFrame(tell);
 }

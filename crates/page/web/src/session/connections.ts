@@ -7,9 +7,9 @@
  */
 
 /** What is told of a connection, by its number. */
-export interface Told {
+export interface ConnectionListener {
   connected(conn: number): void;
-  disconnected(conn: number, why: string): void;
+  disconnected(conn: number, reason: string): void;
   message(conn: number, bytes: Uint8Array): void;
 }
 
@@ -25,16 +25,16 @@ const PROTOCOL = "chatty-c.1";
 /** How long the others wait after the first has answered, unless it fails before. */
 const TURN_MS = 1000;
 
-export class Doors {
-  readonly #told: Told;
+export class Connections {
+  readonly #listener: ConnectionListener;
   readonly #network: Network;
   /** Being opened, or open. */
   readonly #open = new Map<number, { stop: AbortController; socket?: WebSocket }>();
   /** Settles when the next socket may be opened. */
   #turn: Promise<void> = Promise.resolve();
 
-  constructor(told: Told, network: Network) {
-    this.#told = told;
+  constructor(callbacks: ConnectionListener, network: Network) {
+    this.#listener = callbacks;
     this.#network = network;
   }
 
@@ -70,10 +70,10 @@ export class Doors {
     for (const conn of this.#open.keys()) this.hang_up(conn);
   }
 
-  #lose(conn: number, why: string): void {
+  #lose(conn: number, reason: string): void {
     if (!this.#open.has(conn)) return;
     this.hang_up(conn);
-    this.#told.disconnected(conn, why);
+    this.#listener.disconnected(conn, reason);
   }
 
   /** Waits until a server takes clients, or fails. */
@@ -106,25 +106,25 @@ export class Doors {
   }
 
   #connect(conn: number, page: string, next: () => void): void {
-    const door = this.#open.get(conn);
-    if (door === undefined) {
+    const connection = this.#open.get(conn);
+    if (connection === undefined) {
       next();
       return;
     }
     // This comes first: a browser may refuse the socket at once, and the others must not wait for it.
-    door.stop.signal.addEventListener("abort", next);
+    connection.stop.signal.addEventListener("abort", next);
     setTimeout(next, TURN_MS);
     const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);
-    door.socket = socket;
+    connection.socket = socket;
     socket.binaryType = "arraybuffer";
     const is_current = () => this.#open.get(conn)?.socket === socket;
     let was_open = false;
     socket.onopen = () => {
       was_open = true;
-      if (is_current()) this.#told.connected(conn);
+      if (is_current()) this.#listener.connected(conn);
     };
     socket.onmessage = ({ data }: MessageEvent<unknown>) => {
-      if (is_current() && data instanceof ArrayBuffer) this.#told.message(conn, new Uint8Array(data));
+      if (is_current() && data instanceof ArrayBuffer) this.#listener.message(conn, new Uint8Array(data));
     };
     socket.onclose = ({ reason }) => {
       next();

@@ -5,9 +5,9 @@
  */
 
 import { Machine, type Step } from "../../machine/chatty_page.js";
-import { browser, type Tab } from "./browser-env.js";
-import { Doors } from "./connections.js";
-import { Kept } from "./storage.js";
+import { browser, type BrowserEnv } from "./browser-env.js";
+import { Connections } from "./connections.js";
+import { SessionStore } from "./storage.js";
 import type {
   AccountAction,
   Action,
@@ -21,7 +21,7 @@ import type {
 export type * from "../types.js";
 
 /** How somebody comes in. */
-export interface Coming extends Partial<Visitor> {
+export interface SignIn extends Partial<Visitor> {
   /** For the account of that name. Without it, a person who has no account here becomes a guest. */
   password?: string;
   /** The secret of a reset link. `password` is then the new password. */
@@ -29,7 +29,7 @@ export interface Coming extends Partial<Visitor> {
 }
 
 /** Why the user has to log in: their token was revoked, they can't be a guest, or the name that they chose is taken. */
-export type Lock = "locked" | "refused" | "name_taken";
+export type LoginReason = "locked" | "refused" | "name_taken";
 
 /** How long the first visit waits to hear of the other servers; later ones know them. A phone far from its mast takes
  *  seconds, and without them it could go nowhere when this server dies. */
@@ -39,34 +39,34 @@ const PAGES_MS = 5000;
 const STORAGE_MS = 10_000;
 
 export class Session {
-  readonly #tab: Tab;
-  readonly #doors: Doors;
-  readonly #changes = new Set<() => void>();
-  readonly #calls = new Set<(call: ChatNotification) => void>();
-  readonly #locks = new Set<(why: string, lock: Lock) => void>();
-  #kept: Kept | undefined;
+  readonly #env: BrowserEnv;
+  readonly #connections: Connections;
+  readonly #change_listeners = new Set<() => void>();
+  readonly #notification_listeners = new Set<(call: ChatNotification) => void>();
+  readonly #login_listeners = new Set<(reason: string, lock: LoginReason) => void>();
+  #store: SessionStore | undefined;
   #machine!: Machine;
   #token: Uint8Array<ArrayBuffer> = new Uint8Array();
   #pages: string[] = [];
-  #coming: Coming = {};
+  #sign_in: SignIn = {};
   #timer: ReturnType<typeof setTimeout> | undefined;
   #is_drawing = false;
   #allows_guests = false;
   /** Whether nobody sees this page. A machine that replaces another one has to be told. */
   #is_hidden = false;
 
-  private constructor(tab: Tab) {
-    this.#tab = tab;
-    this.#doors = new Doors(
+  private constructor(tab: BrowserEnv) {
+    this.#env = tab;
+    this.#connections = new Connections(
       {
         connected: (conn) => {
           this.#drive((machine, now) => {
             machine.connected(now, conn);
           });
         },
-        disconnected: (conn, why) => {
+        disconnected: (conn, reason) => {
           this.#drive((machine, now) => {
-            machine.disconnected(now, conn, why);
+            machine.disconnected(now, conn, reason);
           });
         },
         message: (conn, bytes) => {
@@ -80,24 +80,24 @@ export class Session {
   }
 
   /** Finds the account that is kept here, or comes in like this. What was kept is shown at once, without any server. */
-  static async open(coming: Coming = {}, tab?: Tab): Promise<Session> {
+  static async open(options: SignIn = {}, tab?: BrowserEnv): Promise<Session> {
     const session = new Session(tab ?? (await browser()));
-    session.#coming = coming;
-    await session.#begin();
+    session.#sign_in = options;
+    await session.#start();
     return session;
   }
 
   /** Comes in another way, after a session that is over. */
-  async come(coming: Coming): Promise<void> {
-    this.#coming = coming;
-    await this.#begin_again();
+  async signIn(options: SignIn): Promise<void> {
+    this.#sign_in = options;
+    await this.#restart();
   }
 
   /** Ends the session, and forgets here whose it was. An account without a password is lost by that. */
   async forget(): Promise<void> {
     this.act("quit");
-    const kept = this.#kept;
-    this.#kept = undefined;
+    const kept = this.#store;
+    this.#store = undefined;
     await kept?.forget();
   }
 
@@ -109,12 +109,12 @@ export class Session {
   }
 
   /** What is on the screen. */
-  show(look: Viewport): Snapshot {
-    return JSON.parse(this.#machine.show(JSON.stringify(look))) as Snapshot;
+  show(viewport: Viewport): Snapshot {
+    return JSON.parse(this.#machine.show(JSON.stringify(viewport))) as Snapshot;
   }
 
   /** What was settled, or looked at, beside the conversations. */
-  affairs(): AccountState {
+  accountState(): AccountState {
     return JSON.parse(this.#machine.affairs()) as AccountState;
   }
 
@@ -130,33 +130,33 @@ export class Session {
 
   /** Calls back when something on the screen has changed, at most once for each picture. Returns what ends that. */
   onChange(then: () => void): () => void {
-    this.#changes.add(then);
-    return () => this.#changes.delete(then);
+    this.#change_listeners.add(then);
+    return () => this.#change_listeners.delete(then);
   }
 
   /** Calls back when somebody calls in a conversation that is not seen. Returns what ends that. */
-  onCall(then: (call: ChatNotification) => void): () => void {
-    this.#calls.add(then);
-    return () => this.#calls.delete(then);
+  onNotification(then: (call: ChatNotification) => void): () => void {
+    this.#notification_listeners.add(then);
+    return () => this.#notification_listeners.delete(then);
   }
 
   /**
    * Calls back when this person is not let in. The account wants its password, because it has a new one or this browser
    * was logged out. Or there is no account here, and guests are not let in. Returns what ends that.
    */
-  onLocked(then: (why: string, lock: Lock) => void): () => void {
-    this.#locks.add(then);
-    return () => this.#locks.delete(then);
+  onLoginRequired(then: (reason: string, lock: LoginReason) => void): () => void {
+    this.#login_listeners.add(then);
+    return () => this.#login_listeners.delete(then);
   }
 
-  async #begin(): Promise<void> {
-    this.#kept = await this.#open_storage();
-    const told = this.#learn_pages();
-    const known = this.#kept?.pages ?? [];
-    const others = known.length > 0 ? known : await told;
-    this.#token = (await this.#kept?.token()) ?? new Uint8Array();
-    this.#begin_at([this.#tab.origin, ...others.filter((page) => page !== this.#tab.origin)]);
-    this.#tab.watch({
+  async #start(): Promise<void> {
+    this.#store = await this.#open_storage();
+    const callbacks = this.#fetch_pages();
+    const known = this.#store?.pages ?? [];
+    const others = known.length > 0 ? known : await callbacks;
+    this.#token = (await this.#store?.token()) ?? new Uint8Array();
+    this.#start_with([this.#env.origin, ...others.filter((page) => page !== this.#env.origin)]);
+    this.#env.watch({
       seen: () => {
         this.#is_hidden = false;
         this.#drive((machine, now) => {
@@ -178,20 +178,20 @@ export class Session {
       ends: () => {
         this.#save();
       },
-      called: (conv) => {
-        this.act({ open: conv });
+      notification_clicked: (conversation) => {
+        this.act({ open: conversation });
       },
     });
   }
 
-  #begin_at(pages: string[]): void {
-    const drafts = this.#kept?.drafts_of(this.#token) ?? new Uint8Array();
-    const left = this.#kept?.left;
-    const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#coming;
+  #start_with(pages: string[]): void {
+    const drafts = this.#store?.drafts_of(this.#token) ?? new Uint8Array();
+    const unsent = this.#store?.unsent;
+    const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#sign_in;
     // The password is used once. The link is kept until a server has let its person in.
-    this.#coming = { name, link, device, checks_name };
-    const visitor = JSON.stringify(this.#coming);
-    this.#machine = new Machine(pages, this.#tab.seed(), this.#token, drafts, left, visitor);
+    this.#sign_in = { name, link, device, checks_name };
+    const visitor = JSON.stringify(this.#sign_in);
+    this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, visitor);
     this.#pages = pages;
     this.#drive((machine, now) => {
       if (this.#is_hidden) machine.hidden(now);
@@ -204,38 +204,38 @@ export class Session {
     });
   }
 
-  async #begin_again(): Promise<void> {
-    this.#doors.hang_up_all();
-    await this.#kept?.read();
-    this.#begin_at(this.#pages);
+  async #restart(): Promise<void> {
+    this.#connections.hang_up_all();
+    await this.#store?.read();
+    this.#start_with(this.#pages);
   }
 
-  async #open_storage(): Promise<Kept | undefined> {
-    const told = {
+  async #open_storage(): Promise<SessionStore | undefined> {
+    const callbacks = {
       kept: (batch: number) => {
         this.#drive((machine, now) => {
           machine.kept(now, batch);
         });
       },
-      unkept: (why: string) => {
+      unkept: (reason: string) => {
         this.#drive((machine, now) => {
-          machine.unkept(now, why);
+          machine.unkept(now, reason);
         });
       },
     };
     const late = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
     // A private window may keep nothing. Then its person is a guest for as long as it is open.
-    return Promise.race([Kept.open(this.#tab, told), late]).catch(() => undefined);
+    return Promise.race([SessionStore.open(this.#env, callbacks), late]).catch(() => undefined);
   }
 
   /** Asks this page's server for the pages of all; the result is empty if it is gone. */
-  async #learn_pages(): Promise<string[]> {
+  async #fetch_pages(): Promise<string[]> {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
-      const answer = await this.#tab.fetch(`${this.#tab.origin}/cluster.json`, { signal });
+      const answer = await this.#env.fetch(`${this.#env.origin}/cluster.json`, { signal });
       const { pages, guests } = (await answer.json()) as { pages: string[]; guests?: string };
       this.#allows_guests = guests !== "no";
-      this.#kept?.keep_pages(pages);
+      this.#store?.save_pages(pages);
       return pages;
     } catch {
       return [];
@@ -247,7 +247,7 @@ export class Session {
     try {
       this.#turn(happens);
     } catch (error) {
-      if (error instanceof WebAssembly.RuntimeError) this.#tab.begin_anew();
+      if (error instanceof WebAssembly.RuntimeError) this.#env.restart();
       throw error;
     }
   }
@@ -255,7 +255,7 @@ export class Session {
   #turn(happens: (machine: Machine, now: number) => void): void {
     happens(this.#machine, performance.now());
     for (let step = this.#machine.poll(); step !== undefined; step = this.#machine.poll()) {
-      this.#carry_out(step);
+      this.#execute(step);
     }
     clearTimeout(this.#timer);
     const at = this.#machine.next_deadline();
@@ -268,30 +268,30 @@ export class Session {
     this.#timer = setTimeout(is_due, Math.max(0, Math.ceil(at - performance.now())));
   }
 
-  #carry_out(step: Step): void {
+  #execute(step: Step): void {
     switch (step[0]) {
       case "dial":
-        this.#doors.dial(step[1], step[2]);
+        this.#connections.dial(step[1], step[2]);
         break;
       case "send":
-        this.#doors.send(step[1], step[2]);
+        this.#connections.send(step[1], step[2]);
         break;
       case "hang_up":
-        this.#doors.hang_up(step[1]);
+        this.#connections.hang_up(step[1]);
         break;
       case "keep_drafts":
-        this.#kept?.keep_drafts(step[1]);
+        this.#store?.save_drafts(step[1]);
         break;
       case "keep_outbox":
-        this.#kept?.keep_outbox(step[1], step[2]);
+        this.#store?.save_outbox(step[1], step[2]);
         break;
       case "keep_token": {
         const is_new = this.#token.length === 0;
         this.#token = step[1];
-        this.#kept?.keep_token(step[1]);
+        this.#store?.save_token(step[1]);
         // Somebody who had to log in again may have left drafts. Only now it is known that they are his.
-        if (is_new && this.#kept?.drafts_of(step[1]).length) void this.#begin_again();
-        else this.#coming.link = "";
+        if (is_new && this.#store?.drafts_of(step[1]).length) void this.#restart();
+        else this.#sign_in.link = "";
         break;
       }
       case "changed":
@@ -299,35 +299,35 @@ export class Session {
         break;
       case "call": {
         const call = JSON.parse(step[1]) as ChatNotification;
-        for (const then of this.#calls) then(call);
+        for (const then of this.#notification_listeners) then(call);
         break;
       }
       case "ended":
-        if (step[1] === "stranger") void this.#begin_as_guest();
-        else if (step[1] === "locked") void this.#unlock(step[2]);
-        else if (step[1] !== "goodbye" && this.#token.length === 0) this.#lock(step[2], step[1]);
+        if (step[1] === "stranger") void this.#restart_as_guest();
+        else if (step[1] === "locked") void this.#renew_token(step[2]);
+        else if (step[1] !== "goodbye" && this.#token.length === 0) this.#require_login(step[2], step[1]);
         break;
     }
   }
 
   /** Another cluster was at this address before, as happens on loopback: its account is of no use here. */
-  async #begin_as_guest(): Promise<void> {
+  async #restart_as_guest(): Promise<void> {
     const refused = this.#token;
     if (refused.length === 0) return;
-    this.#kept?.forget_outbox();
-    this.#token = (await this.#kept?.token(refused)) ?? new Uint8Array();
-    this.#begin_at(this.#pages);
+    this.#store?.forget_outbox();
+    this.#token = (await this.#store?.token(refused)) ?? new Uint8Array();
+    this.#start_with(this.#pages);
   }
 
-  async #unlock(why: string): Promise<void> {
-    const renewed = await this.#kept?.renewed(this.#token);
+  async #renew_token(reason: string): Promise<void> {
+    const renewed = await this.#store?.renewed(this.#token);
     this.#token = renewed ?? new Uint8Array();
-    if (renewed !== undefined) await this.#begin_again();
-    else this.#lock(why, "locked");
+    if (renewed !== undefined) await this.#restart();
+    else this.#require_login(reason, "locked");
   }
 
-  #lock(why: string, lock: Lock): void {
-    for (const then of this.#locks) then(why, lock);
+  #require_login(reason: string, lock: LoginReason): void {
+    for (const then of this.#login_listeners) then(reason, lock);
   }
 
   /** This page may be gone in a moment. */
@@ -335,15 +335,15 @@ export class Session {
     this.#drive((machine, now) => {
       machine.ends(now);
     });
-    this.#kept?.write();
+    this.#store?.write();
   }
 
   #change(): void {
     if (this.#is_drawing) return;
     this.#is_drawing = true;
-    this.#tab.next_picture(() => {
+    this.#env.next_frame(() => {
       this.#is_drawing = false;
-      for (const then of this.#changes) then();
+      for (const then of this.#change_listeners) then();
     });
   }
 }

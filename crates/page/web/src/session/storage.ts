@@ -9,7 +9,7 @@
 import { Database } from "./database.js";
 
 /** What this needs of the browser. */
-export interface Shelf {
+export interface StorageEnv {
   database: IDBFactory;
   /** Locks that all pages share. */
   locks: LockManager;
@@ -18,9 +18,9 @@ export interface Shelf {
 }
 
 /** Who is told about the outbox. */
-export interface Told {
+export interface OutboxListener {
   kept(batch: number): void;
-  unkept(why: string): void;
+  unkept(reason: string): void;
 }
 
 type Bytes = Uint8Array<ArrayBuffer>;
@@ -30,25 +30,25 @@ type Drafts = [string, Bytes];
 
 const NONE: Bytes = new Uint8Array();
 /** Most pages of one browser that can keep something. */
-const PLACES = 100;
+const SLOTS_MAX = 100;
 /** How long a reloaded page waits until the one before is gone. */
 const RELOAD_MS = 1000;
 /** How long a second page waits for the account that the first one is getting. */
 const ACCOUNT_MS = 5000;
 /** How long a page waits for a new token after the old one became worthless, and how often it looks. */
 const RENEWAL_MS = 2000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 
-export class Kept {
+export class SessionStore {
   /** Messages that were not safe yet, here and in places that are free. */
-  left: Bytes[] = [];
+  unsent: Bytes[] = [];
   /** The pages of the servers, as last told. */
   pages: string[] = [];
 
   readonly #database: Database;
   readonly #locks: LockManager;
-  readonly #told: Told;
-  readonly #place: number;
+  readonly #listener: OutboxListener;
+  readonly #slot: number;
   /** As last read, or kept. */
   #drafts: Drafts = ["", NONE];
   /** The newest token of this page's account. */
@@ -61,22 +61,22 @@ export class Kept {
   #batch: number | undefined;
   #is_writing = false;
   /** Places to release once the outbox is written with all that was taken over from them. */
-  readonly #taken_over: { place: string; release: () => void }[] = [];
+  readonly #taken_over: { slot: string; release: () => void }[] = [];
   /** Other pages wait for the account that this one is getting. */
   #release_account: (() => void) | undefined;
 
-  private constructor(database: Database, locks: LockManager, told: Told, place: number) {
+  private constructor(database: Database, locks: LockManager, callbacks: OutboxListener, slot: number) {
     this.#database = database;
     this.#locks = locks;
-    this.#told = told;
-    this.#place = place;
+    this.#listener = callbacks;
+    this.#slot = slot;
   }
 
   /** Takes a place and reads what is there. Fails where the browser keeps nothing. */
-  static async open(shelf: Shelf, told: Told): Promise<Kept> {
-    const { locks } = shelf;
-    const place = await take_place(locks, shelf.page);
-    const kept = new Kept(await Database.open(shelf.database), locks, told, place);
+  static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
+    const { locks } = env;
+    const slot = await take_slot(locks, env.page);
+    const kept = new SessionStore(await Database.open(env.database), locks, callbacks, slot);
     kept.pages = (await kept.#get<string[]>("pages")) ?? [];
     await kept.read();
     await kept.#take_over();
@@ -86,8 +86,8 @@ export class Kept {
   /** Reads what is kept of this page, for a session that replaces another one. */
   async read(): Promise<void> {
     this.write();
-    this.#drafts = (await this.#get<Drafts>(`drafts ${String(this.#place)}`)) ?? ["", NONE];
-    this.left = [(await this.#get<Bytes>(`outbox ${String(this.#place)}`)) ?? NONE];
+    this.#drafts = (await this.#get<Drafts>(`drafts ${String(this.#slot)}`)) ?? ["", NONE];
+    this.unsent = [(await this.#get<Bytes>(`outbox ${String(this.#slot)}`)) ?? NONE];
   }
 
   /**
@@ -102,7 +102,7 @@ export class Kept {
     let token = await find();
     if (token === undefined) {
       const signal = AbortSignal.timeout(ACCOUNT_MS);
-      const release = await take(this.#locks, "chatty account", { signal });
+      const release = await acquire_lock(this.#locks, "chatty account", { signal });
       token = await find();
       if (token === undefined) this.#release_account = release;
       else release?.();
@@ -115,8 +115,8 @@ export class Kept {
    * Another page of this browser may have logged in as somebody else since, or logged out. Then this page must not
    * decide whose the browser is.
    */
-  keep_token(token: Bytes): void {
-    const is_newer = whose(token) === whose(this.#token);
+  save_token(token: Bytes): void {
+    const is_newer = account_of(token) === account_of(this.#token);
     this.#token = token;
     if (!is_newer) {
       this.#put("token", token);
@@ -125,7 +125,7 @@ export class Kept {
     const renewing = this.#database.transact_or_retry("readwrite", (store) => {
       const kept = store.get("token") as IDBRequest<Bytes | undefined>;
       kept.onsuccess = () => {
-        if (kept.result && whose(kept.result) === whose(token)) store.put(token, "token");
+        if (kept.result && account_of(kept.result) === account_of(token)) store.put(token, "token");
       };
     });
     // Without storage the old token stays.
@@ -137,13 +137,13 @@ export class Kept {
    * in a moment. Returns that, or else forgets the account.
    */
   async renewed(token: Bytes): Promise<Bytes | undefined> {
-    for (let waited = 0; waited < RENEWAL_MS; waited += LOOK_MS) {
+    for (let waited = 0; waited < RENEWAL_MS; waited += POLL_MS) {
       const kept = await this.#get<Bytes>("token");
       if (String(kept) !== String(token)) {
         this.#token = kept ?? NONE;
         return kept;
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
     this.#token = NONE;
     this.#put("token", undefined);
@@ -160,29 +160,29 @@ export class Kept {
   /** The drafts of that token's account. Somebody else may have logged in since, in another page. */
   drafts_of(token: Bytes): Bytes {
     const [who, drafts] = this.#drafts;
-    return who === whose(token) ? drafts : NONE;
+    return who === account_of(token) ? drafts : NONE;
   }
 
   /** Whoever is nobody yet may be about to log in: nothing is written over what he left here. */
-  keep_drafts(drafts: Bytes): void {
+  save_drafts(drafts: Bytes): void {
     if (this.#token.length === 0 && this.#drafts[0] !== "") return;
-    this.#drafts = [whose(this.#token), drafts];
-    this.#put(`drafts ${String(this.#place)}`, this.#drafts);
+    this.#drafts = [account_of(this.#token), drafts];
+    this.#put(`drafts ${String(this.#slot)}`, this.#drafts);
   }
 
-  keep_outbox(batch: number, outbox: Bytes): void {
+  save_outbox(batch: number, outbox: Bytes): void {
     this.#batch = batch;
-    this.#put(`outbox ${String(this.#place)}`, outbox);
+    this.#put(`outbox ${String(this.#slot)}`, outbox);
   }
 
-  keep_pages(pages: string[]): void {
+  save_pages(pages: string[]): void {
     this.#put("pages", pages);
   }
 
   /** The outbox is of another account. */
   forget_outbox(): void {
-    this.left = [NONE];
-    this.#put(`outbox ${String(this.#place)}`, undefined);
+    this.unsent = [NONE];
+    this.#put(`outbox ${String(this.#slot)}`, undefined);
   }
 
   /** Begins to write all that waits, even while something is being written: this page may be gone in a moment. */
@@ -215,13 +215,13 @@ export class Kept {
         if (value === undefined) store.delete(key);
         else store.put(value, key);
       }
-      for (const { place } of taken_over) store.delete(`outbox ${place}`);
+      for (const { slot } of taken_over) store.delete(`outbox ${slot}`);
       store.transaction.commit();
     });
     written.then(() => {
       this.#is_writing = false;
       for (const { release } of taken_over) release();
-      if (batch !== undefined) this.#told.kept(batch);
+      if (batch !== undefined) this.#listener.kept(batch);
       if (has_token) this.#release_account?.();
       this.write();
     }, fail);
@@ -236,11 +236,11 @@ export class Kept {
   /** Half an outbox is worse than none: a line without its id would be said again. */
   #give_up(error: unknown): void {
     this.#database
-      .transact("readwrite", (store) => store.delete(`outbox ${String(this.#place)}`))
+      .transact("readwrite", (store) => store.delete(`outbox ${String(this.#slot)}`))
       // Then it is closed, and its contents stay.
       .catch(() => undefined);
-    const why = error instanceof Error ? error.message : "browser storage is unavailable";
-    this.#told.unkept(`Unsent messages will be lost if you close this tab: ${why}`);
+    const reason = error instanceof Error ? error.message : "browser storage is unavailable";
+    this.#listener.unkept(`Unsent messages will be lost if you close this tab: ${reason}`);
   }
 
   async #get<T extends Value>(key: string): Promise<T | undefined> {
@@ -251,40 +251,40 @@ export class Kept {
   async #take_over(): Promise<void> {
     const keys = await this.#database.transact_or_retry("readonly", (store) => store.getAllKeys());
     for (const key of keys.result) {
-      const place = typeof key === "string" && /^outbox (\d+)$/.exec(key)?.[1];
-      if (!place || Number(place) === this.#place) continue;
-      const release = await take(this.#locks, lock_of(place), { ifAvailable: true });
+      const slot = typeof key === "string" && /^outbox (\d+)$/.exec(key)?.[1];
+      if (!slot || Number(slot) === this.#slot) continue;
+      const release = await acquire_lock(this.#locks, lock_of(slot), { ifAvailable: true });
       if (release === undefined) continue;
-      this.left.push((await this.#get<Bytes>(`outbox ${place}`)) ?? NONE);
-      this.#taken_over.push({ place, release });
+      this.unsent.push((await this.#get<Bytes>(`outbox ${slot}`)) ?? NONE);
+      this.#taken_over.push({ slot, release });
     }
   }
 }
 
 /** A token begins with the cluster and the account, of 16 bytes each, in every version of the servers. */
-const whose = (token: Bytes) => String(token.subarray(0, 32));
+const account_of = (token: Bytes) => String(token.subarray(0, 32));
 
-const lock_of = (place: number | string) => `chatty page ${String(place)}`;
+const lock_of = (slot: number | string) => `chatty page ${String(slot)}`;
 
 /** The place that this page had before it was reloaded, or the first free one. */
-async function take_place(locks: LockManager, page: Shelf["page"]): Promise<number> {
+async function take_slot(locks: LockManager, page: StorageEnv["page"]): Promise<number> {
   const before = page.getItem("chatty place");
   if (before !== null) {
     const signal = AbortSignal.timeout(RELOAD_MS);
     // If a page was copied, its place is taken.
-    if ((await take(locks, lock_of(Number(before)), { signal })) !== undefined) return Number(before);
+    if ((await acquire_lock(locks, lock_of(Number(before)), { signal })) !== undefined) return Number(before);
   }
-  for (let place = 0; place < PLACES; place++) {
-    if ((await take(locks, lock_of(place), { ifAvailable: true })) !== undefined) {
-      page.setItem("chatty place", String(place));
-      return place;
+  for (let slot = 0; slot < SLOTS_MAX; slot++) {
+    if ((await acquire_lock(locks, lock_of(slot), { ifAvailable: true })) !== undefined) {
+      page.setItem("chatty place", String(slot));
+      return slot;
     }
   }
   throw new Error("too many tabs are open");
 }
 
 /** Takes a lock until it is released or this page ends; undefined if it cannot be had. */
-function take(locks: LockManager, name: string, how: LockOptions): Promise<(() => void) | undefined> {
+function acquire_lock(locks: LockManager, name: string, how: LockOptions): Promise<(() => void) | undefined> {
   return new Promise((resolve) => {
     const held = locks.request(name, how, (lock) => {
       if (lock === null) {

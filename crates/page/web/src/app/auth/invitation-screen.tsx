@@ -1,9 +1,9 @@
 // What somebody who is not logged in sees after opening an invitation or the owner's link.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Coming } from "../../session/session";
+import type { SignIn } from "../../session/session";
 import { ForgotPassword, NameTaken } from "./login-screen";
-import { Mark } from "../components/cluster-logo";
+import { ClusterLogo } from "../components/cluster-logo";
 
 /** The response of `/invitation.json`. */
 export type Preview =
@@ -33,14 +33,14 @@ async function fetchPreview(secret: string): Promise<Preview> {
 interface Props {
   link: { join: string } | { own: string };
   /** Whether newcomers need an invitation at this address. */
-  isShut: boolean;
+  isInviteOnly: boolean;
   /** The name of a user who has to log in again, and why. */
   name?: string;
-  why?: string;
-  come: (coming: Coming) => Promise<void>;
+  reason?: string;
+  signIn: (signInOptions: SignIn) => Promise<void>;
 }
 
-export function Invitation({ link, isShut, name: known = "", why = "", come }: Props) {
+export function InvitationScreen({ link, isInviteOnly, name: known = "", reason = "", signIn }: Props) {
   const isOwners = "own" in link;
   const secret = isOwners ? link.own : link.join;
   const [preview, setPreview] = useState<Preview>();
@@ -48,11 +48,11 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
   const [name, setName] = useState(known);
   const [password, setPassword] = useState("");
   const [isPending, setPending] = useState(false);
-  const [error, setError] = useState(why);
+  const [error, setError] = useState(reason);
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => void fetchPreview(secret).then(setPreview), [secret]);
   const valid = preview?.status === "valid" ? preview : undefined;
-  const canJoin = valid !== undefined && (valid.admits_newcomers || !isShut);
+  const canJoin = valid !== undefined && (valid.admits_newcomers || !isInviteOnly);
   const isLogin = wantsLogin || (valid !== undefined && !canJoin);
   useEffect(() => {
     if (valid?.chat) document.title = valid.chat;
@@ -69,7 +69,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
     if (!nick || isPending) return;
     setPending(true);
     setError("");
-    come(isLogin ? { name: nick, password } : { name: nick }).catch((failure: unknown) => {
+    signIn(isLogin ? { name: nick, password } : { name: nick }).catch((failure: unknown) => {
       setError(failure instanceof Error ? failure.message : String(failure));
       setPending(false);
       if (failure instanceof NameTaken) setWantsLogin(true);
@@ -83,7 +83,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
   return (
     <main class="enter invitation">
       <form onSubmit={submit} ref={form}>
-        <Mark />
+        <ClusterLogo />
         <Introduction preview={preview} isOwners={isOwners} />
         {valid && !canJoin && <p>This invitation is for people who already have an account.</p>}
         {(canJoin || isLogin) && (
@@ -133,7 +133,7 @@ export function Invitation({ link, isShut, name: known = "", why = "", come }: P
         {valid && isLogin && (
           <small>No password? Open this link in the browser where you already use the chat.</small>
         )}
-        {!valid && !isShut && (
+        {!valid && !isInviteOnly && (
           <button type="button" class="link" onClick={() => (location.hash = "")}>
             Continue without this link
           </button>

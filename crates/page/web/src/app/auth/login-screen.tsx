@@ -2,9 +2,9 @@
 // guests are not allowed, it only offers to log in.
 
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Coming } from "../../session/session";
+import type { SignIn } from "../../session/session";
 import type { Link } from "../util/links";
-import { Mark } from "../components/cluster-logo";
+import { ClusterLogo } from "../components/cluster-logo";
 
 /** Joining failed because an account has that name. The form then offers to log in. */
 export class NameTaken extends Error {}
@@ -17,24 +17,24 @@ interface Props {
   /** Where the link that he opened leads. */
   link: Link | null;
   /** Whether guests need an invitation here. */
-  isShut?: boolean;
+  isInviteOnly?: boolean;
   /** The name of who was here before, if his account wants its password. */
   name?: string;
   /** What he should know about that. */
-  why?: string;
-  come: (coming: Coming) => Promise<void>;
+  reason?: string;
+  signIn: (signInOptions: SignIn) => Promise<void>;
 }
 
 /** A name has no blanks, and up to 32 characters. */
 const nameOf = (typed: string) => typed.trim().replace(/\s+/g, "-");
 
-export function Enter({ link, isShut = false, name: known = "", why = "", come }: Props) {
-  const takesNew = !isShut;
+export function LoginScreen({ link, isInviteOnly = false, name: known = "", reason = "", signIn }: Props) {
+  const allowsGuests = !isInviteOnly;
   const [typed, setTyped] = useState(known);
   const [password, setPassword] = useState("");
-  const [isKnown, setKnown] = useState(known !== "" || !takesNew);
-  const [isComing, setComing] = useState(false);
-  const [trouble, setTrouble] = useState(why);
+  const [isKnown, setKnown] = useState(known !== "" || !allowsGuests);
+  const [isLoading, setLoading] = useState(false);
+  const [errorText, setErrorText] = useState(reason);
   const name = nameOf(typed);
   const form = useRef<HTMLFormElement>(null);
   // The first empty field.
@@ -44,19 +44,19 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
   );
   const submit = (event: Event) => {
     event.preventDefault();
-    if (!name || isComing || (isKnown && !password)) return;
-    setComing(true);
-    setTrouble("");
-    come(isKnown ? { name, password } : { name }).catch((error: unknown) => {
-      setTrouble(error instanceof Error ? error.message : String(error));
-      setComing(false);
+    if (!name || isLoading || (isKnown && !password)) return;
+    setLoading(true);
+    setErrorText("");
+    signIn(isKnown ? { name, password } : { name }).catch((error: unknown) => {
+      setErrorText(error instanceof Error ? error.message : String(error));
+      setLoading(false);
       if (error instanceof NameTaken) setKnown(true);
     });
   };
   return (
     <main class="enter">
       <form onSubmit={submit} ref={form}>
-        <Mark />
+        <ClusterLogo />
         <h1>chatty</h1>
         <p>
           <Welcome link={link} />
@@ -87,24 +87,24 @@ export function Enter({ link, isShut = false, name: known = "", why = "", come }
             />
           </label>
         )}
-        <button class="strong" aria-disabled={isComing}>
-          {isComing ? "Connecting…" : isKnown ? "Log in" : "Join"}
+        <button class="strong" aria-disabled={isLoading}>
+          {isLoading ? "Connecting…" : isKnown ? "Log in" : "Join"}
         </button>
-        {trouble && (
+        {errorText && (
           <p class="warm" role="alert">
-            {trouble}
+            {errorText}
           </p>
         )}
         {isKnown && <ForgotPassword />}
         <small id="free">
           {!isKnown && "No email or password needed. "}
-          {takesNew ? (
+          {allowsGuests ? (
             <button
               type="button"
               class="link"
               onClick={() => {
                 setKnown(!isKnown);
-                setTrouble("");
+                setErrorText("");
               }}
             >
               {isKnown ? "I'm new here" : "I have an account"}

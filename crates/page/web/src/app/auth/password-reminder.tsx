@@ -1,7 +1,7 @@
 // Protects guests from losing their account, which exists only in this browser's storage.
 
 import { useEffect, useState } from "preact/hooks";
-import { own } from "../local-settings";
+import { localSettings } from "../local-settings";
 
 /** How long "Not now" lasts. Safari deletes a site's storage after seven days without a visit. */
 const SNOOZE_MS = 3 * 86_400_000;
@@ -13,8 +13,8 @@ export function requestPersistentStorage(): void {
 }
 
 /** Shown to a guest after their first message, or as soon as they own the chat. */
-export function PasswordOffer({ isOwner, onAccept }: { isOwner: boolean; onAccept: () => void }) {
-  const [isSnoozed, setSnoozed] = useState(() => Date.now() - own.passwordSnoozedAt < SNOOZE_MS);
+export function PasswordReminder({ isOwner, onAccept }: { isOwner: boolean; onAccept: () => void }) {
+  const [isSnoozed, setSnoozed] = useState(() => Date.now() - localSettings.passwordSnoozedAt < SNOOZE_MS);
   useEffect(requestPersistentStorage, []);
   if (isSnoozed) return null;
   return (
@@ -29,7 +29,7 @@ export function PasswordOffer({ isOwner, onAccept }: { isOwner: boolean; onAccep
       <button
         class="quiet"
         onClick={() => {
-          own.passwordSnoozedAt = Date.now();
+          localSettings.passwordSnoozedAt = Date.now();
           setSnoozed(true);
         }}
       >

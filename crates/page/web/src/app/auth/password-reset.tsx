@@ -5,9 +5,9 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ConfirmButton } from "../components/confirm";
 import { CopyLink } from "../dialogs/invite";
 import { webLinkOf } from "../util/links";
-import { Mark } from "../components/cluster-logo";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { ClusterLogo } from "../components/cluster-logo";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
 /** The alphabet of link secrets, five bits for each character. */
 const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
@@ -39,7 +39,7 @@ interface ScreenProps {
   /** The name of the account that this browser has used, if any. */
   current: string;
   /** Sets the password. While no server can, `report` is called with the reason. */
-  reset: (password: string, report: (why: string) => void) => Promise<void>;
+  reset: (password: string, report: (reason: string) => void) => Promise<void>;
   cancel: () => void;
 }
 
@@ -67,7 +67,7 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
   return (
     <main class="enter">
       <form onSubmit={submit}>
-        <Mark />
+        <ClusterLogo />
         <h1>Reset your password</h1>
         {name === null ? (
           <p role="alert">This link is incomplete. Copy all of it, or ask the owner for a new one.</p>
@@ -129,7 +129,15 @@ export function ResetScreen({ name, current, reset, cancel }: ScreenProps) {
 }
 
 /** Asks for confirmation, makes a reset link for a user, and shows it. For the owner. */
-export function ResetButton({ talk, account, nick }: { talk: Talk; account: string; nick: string }) {
+export function ResetButton({
+  session,
+  account,
+  nick,
+}: {
+  session: ChatSession;
+  account: string;
+  nick: string;
+}) {
   const [isShown, setShown] = useState(false);
   return (
     <>
@@ -138,24 +146,32 @@ export function ResetButton({ talk, account, nick }: { talk: Talk; account: stri
         title={`Reset the password of ${nick}?`}
         action="Create reset link"
         onConfirm={() => {
-          talk.act({ account: { create_reset_link: account } });
+          session.act({ account: { create_reset_link: account } });
           setShown(true);
         }}
       >
         Whoever opens the link chooses a new password and takes over the account, and all its devices are
         logged out. <bdi>{nick}</bdi> will see that you made the link. Any earlier reset link stops working.
       </ConfirmButton>
-      {isShown && <CreatedLink talk={talk} nick={nick} onClose={() => setShown(false)} />}
+      {isShown && <CreatedLink session={session} nick={nick} onClose={() => setShown(false)} />}
     </>
   );
 }
 
-function CreatedLink({ talk, nick, onClose }: { talk: Talk; nick: string; onClose: () => void }) {
-  const { reset_links: links, status } = talk.affairs();
+function CreatedLink({
+  session,
+  nick,
+  onClose,
+}: {
+  session: ChatSession;
+  nick: string;
+  onClose: () => void;
+}) {
+  const { reset_links: links, status } = session.accountState();
   const link = webLinkOf(links) ?? links[0];
   // Outside the parent dialog, so that its styles don't apply.
   return createPortal(
-    <Sheet name="Password reset link" look="middle invite" onClose={onClose}>
+    <Dialog name="Password reset link" variant="middle invite" onClose={onClose}>
       <h2>Password reset link</h2>
       {link !== undefined ? (
         <>
@@ -171,7 +187,7 @@ function CreatedLink({ talk, nick, onClose }: { talk: Talk; nick: string; onClos
       ) : (
         <p>Creating link…</p>
       )}
-    </Sheet>,
+    </Dialog>,
     document.body,
   );
 }

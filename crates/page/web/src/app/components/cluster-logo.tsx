@@ -10,7 +10,7 @@ const placeholders = (is_up: boolean): ServerStatus[] =>
   ["s1", "s2", "s3"].map((name) => ({ name, is_up, is_current: false }));
 
 /** What the dots say, in words. */
-export function wordsOf(servers: ServerStatus[]): string {
+export function describeServers(servers: ServerStatus[]): string {
   if (!servers.some((server) => server.is_up)) return "not connected to any server";
   const gone = servers.filter((server) => !server.is_up).map((server) => server.name);
   const mine = servers.find((server) => server.is_current);
@@ -21,7 +21,7 @@ export function wordsOf(servers: ServerStatus[]): string {
 }
 
 /** Without `servers` it is the logo. An empty list means that no server has answered yet. */
-export function Mark({ servers }: { servers?: ServerStatus[] }) {
+export function ClusterLogo({ servers }: { servers?: ServerStatus[] }) {
   const seen = (servers?.length ? servers : placeholders(!servers)).slice(0, DOTS);
   const size = seen.length > 5 ? 3.2 : 4.4;
   const dots = seen.map((server, at) => {
@@ -29,7 +29,7 @@ export function Mark({ servers }: { servers?: ServerStatus[] }) {
     return { server, x: 20 + 12.7 * Math.sin(turn), y: 20 - 12.7 * Math.cos(turn) };
   });
   const path = dots.map(({ x, y }, at) => `${at ? "L" : "M"}${x.toFixed(1)} ${y.toFixed(1)}`).join("");
-  const words = servers ? wordsOf(servers) : "";
+  const words = servers ? describeServers(servers) : "";
   return (
     <svg
       class="mark"

@@ -2,7 +2,7 @@
 
 import { type ComponentChildren, createPortal } from "preact";
 import { useState } from "preact/hooks";
-import { Sheet } from "./dialog";
+import { Dialog } from "./dialog";
 
 interface Question {
   /** The heading, which also names the dialog: "Delete deck?" */
@@ -18,7 +18,7 @@ interface Question {
 export function Confirm({ title, action, children, onConfirm, onClose }: Question & { onClose: () => void }) {
   // Outside the parent dialog, so that its styles and forms don't apply.
   return createPortal(
-    <Sheet name={title} look="middle confirm" role="alertdialog" onClose={onClose}>
+    <Dialog name={title} variant="middle confirm" role="alertdialog" onClose={onClose}>
       <h2>{title}</h2>
       <p>{children}</p>
       <div class="answers">
@@ -38,7 +38,7 @@ export function Confirm({ title, action, children, onConfirm, onClose }: Questio
           {action}
         </button>
       </div>
-    </Sheet>,
+    </Dialog>,
     document.body,
   );
 }
@@ -47,15 +47,15 @@ interface ButtonProps extends Question {
   /** The button's own label. By default it is `action` with an ellipsis. */
   label?: string;
   /** The button's class. */
-  look?: string;
+  variant?: string;
 }
 
 /** A button that asks before it calls `onConfirm`. */
-export function ConfirmButton({ label, look = "warm", ...question }: ButtonProps) {
+export function ConfirmButton({ label, variant = "warm", ...question }: ButtonProps) {
   const [isAsking, setAsking] = useState(false);
   return (
     <>
-      <button type="button" class={look} aria-haspopup="dialog" onClick={() => setAsking(true)}>
+      <button type="button" class={variant} aria-haspopup="dialog" onClick={() => setAsking(true)}>
         {label ?? `${question.action}…`}
       </button>
       {isAsking && <Confirm {...question} onClose={() => setAsking(false)} />}

@@ -10,7 +10,7 @@ interface Props {
   /** What it is, for those who don't see it. */
   name: string;
   /** How it looks: `drawer`, `card`, `jump`. */
-  look: string;
+  variant: string;
   /** The place of what it belongs to: it opens beside that, if there is room. */
   beside?: DOMRect | undefined;
   role?: "alertdialog";
@@ -20,16 +20,16 @@ interface Props {
   children: ComponentChildren;
 }
 
-export function Sheet({ name, look, beside, role, isHome = false, onClose, children }: Props) {
+export function Dialog({ name, variant, beside, role, isHome = false, onClose, children }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
-  const isBeside = useRef(false);
+  const isBackdropPress = useRef(false);
   useBack(isHome ? null : onClose);
   useLayoutEffect(() => {
     const dialog = ref.current;
     if (!dialog) return;
     dialog.showModal();
     // Not a field of a card: on a phone its keyboard would cover the card.
-    if (look === "card") dialog.focus();
+    if (variant === "card") dialog.focus();
     if (beside) place(dialog, beside);
     const sizes = new ResizeObserver(() => keepIn(dialog));
     sizes.observe(dialog);
@@ -52,7 +52,7 @@ export function Sheet({ name, look, beside, role, isHome = false, onClose, child
   return (
     <dialog
       ref={ref}
-      class={`sheet ${look}`}
+      class={`sheet ${variant}`}
       role={role}
       aria-label={name}
       tabIndex={-1}
@@ -64,8 +64,8 @@ export function Sheet({ name, look, beside, role, isHome = false, onClose, child
       // This is also called after this one is gone, when another may be open.
       onClose={(event) => event.currentTarget.isConnected && onClose()}
       // The click must begin and end beside it: somebody who selects a text may let go outside.
-      onPointerDown={(event) => (isBeside.current = event.target === event.currentTarget)}
-      onClick={(event) => isBeside.current && event.target === event.currentTarget && onClose()}
+      onPointerDown={(event) => (isBackdropPress.current = event.target === event.currentTarget)}
+      onClick={(event) => isBackdropPress.current && event.target === event.currentTarget && onClose()}
     >
       <div class="inside">{children}</div>
       {/* Last, so that the focus starts on the content. */}

@@ -3,21 +3,21 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { AccountAction } from "../../types";
-import type { Talk } from "../chat-session";
+import type { ChatSession } from "../chat-session";
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   /** What is sent; null: something is missing. */
-  affair: () => AccountAction | null;
+  request: () => AccountAction | null;
   /** What the button says. */
-  does: string;
+  submitLabel: string;
   onDone?: () => void;
   children?: ComponentChildren;
 }
 
-export function Settle({ talk, affair, does, onDone, children }: Props) {
+export function RequestForm({ session, request, submitLabel, onDone, children }: Props) {
   const [isSent, setSent] = useState(false);
-  const outcome = isSent ? talk.affairs().status : "idle";
+  const outcome = isSent ? session.accountState().status : "idle";
   const done = useRef(onDone);
   done.current = onDone;
   useEffect(() => {
@@ -29,15 +29,15 @@ export function Settle({ talk, affair, does, onDone, children }: Props) {
     <form
       onSubmit={(event) => {
         event.preventDefault();
-        const wanted = affair();
+        const wanted = request();
         if (!wanted || outcome === "pending") return;
         setSent(true);
-        talk.act({ account: wanted });
+        session.act({ account: wanted });
       }}
     >
       {children}
       <button class="strong" aria-disabled={outcome === "pending"}>
-        {outcome === "pending" ? "Please wait…" : does}
+        {outcome === "pending" ? "Please wait…" : submitLabel}
       </button>
       {typeof outcome === "object" && (
         <p class="warm" role="alert">

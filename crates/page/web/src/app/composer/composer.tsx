@@ -3,51 +3,51 @@
 
 import { Component, createRef } from "preact";
 import type { ActiveConversation } from "../../types";
-import { type Wish, wishOf } from "../dialogs/account";
-import { type Typed, agreed, take, wordOf } from "./completion";
-import { KEYS_HELP, isMac } from "../input/shortcuts";
-import { Said } from "./input-history";
-import { type Talk, keyOf } from "../chat-session";
+import { type PasswordIntent, passwordIntentOf } from "../dialogs/account";
+import { type TextAndCursor, commonPrefix, applyCompletion, wordOf } from "./completion";
+import { SHORTCUTS_COMMANDS, isMac } from "../input/shortcuts";
+import { InputHistory } from "./input-history";
+import { type ChatSession, conversationKey } from "../chat-session";
 
 /** Texts longer than this are handed on once in `PAUSE_MS`, and not at every key. */
-const LONG = 20_000;
-const PAUSE_MS = 300;
-const SHORT = 2000;
+const THROTTLE_LENGTH = 20_000;
+const THROTTLE_MS = 300;
+const UNDOABLE_LENGTH = 2000;
 /** Names offered at once. */
-const OFFERED = 30;
+const SUGGESTIONS_MAX = 30;
 
 interface Props {
   /** Where the page finds it. */
-  handle: { current: Box | null };
+  handle: { current: Composer | null };
   /** It is there, before the first picture. */
-  onThere: () => void;
-  front: ActiveConversation;
-  talk: Talk;
+  onMount: () => void;
+  conversation: ActiveConversation;
+  session: ChatSession;
   /** Something was said, and is to be seen. */
-  onSaid: () => void;
+  onSent: () => void;
   /** Somebody asks for the list of keys. */
   onKeys: () => void;
   /** A password is about to be typed. */
-  onPassword: (wish: Wish) => void;
+  onPassword: (intent: PasswordIntent) => void;
 }
 
-interface Offer {
+interface Suggestions {
   names: string[];
   /** -1: none yet. */
   at: number;
 }
 
-export class Box extends Component<Props, { offer: Offer | null }> {
-  override state: { offer: Offer | null } = { offer: null };
+export class Composer extends Component<Props, { suggestions: Suggestions | null }> {
+  override state: { suggestions: Suggestions | null } = { suggestions: null };
   #area = createRef<HTMLTextAreaElement>();
-  #said = new Said();
+  #history = new InputHistory();
   #isComposing = false;
   /** Whether a physical Shift key is held. */
   #isShiftDown = false;
   /** What the session was told last, and when. */
-  #told = "";
-  #toldAt = 0;
-  #wait: ReturnType<typeof setTimeout> | undefined;
+  #syncedText = "";
+  #syncedAt = 0;
+  #flushTimer: ReturnType<typeof setTimeout> | undefined;
 
   focus(): void {
     this.#area.current?.focus();
@@ -55,15 +55,15 @@ export class Box extends Component<Props, { offer: Offer | null }> {
 
   /** Hands on what was not handed on yet. To be called before anything that may lead elsewhere. */
   flush = (): void => {
-    clearTimeout(this.#wait);
-    this.#wait = undefined;
+    clearTimeout(this.#flushTimer);
+    this.#flushTimer = undefined;
     const text = this.#area.current?.value ?? "";
-    if (text === this.#told) return;
-    this.#told = text;
-    this.#toldAt = performance.now();
-    this.props.talk.act({ set_draft: text });
+    if (text === this.#syncedText) return;
+    this.#syncedText = text;
+    this.#syncedAt = performance.now();
+    this.props.session.act({ set_draft: text });
     // Only a command can have a password, so most keystrokes need no snapshot.
-    this.#mask(text.includes("/") ? this.props.talk.show({ count: 0, last: null }).active : null);
+    this.#mask(text.includes("/") ? this.props.session.show({ count: 0, last: null }).active : null);
   };
 
   /** Shows the text as dots if it may contain a password. This can't wait for the next render. */
@@ -74,8 +74,8 @@ export class Box extends Component<Props, { offer: Offer | null }> {
 
   override componentDidMount() {
     this.props.handle.current = this;
-    this.props.onThere();
-    this.#take(this.props.front);
+    this.props.onMount();
+    this.#loadDraft(this.props.conversation);
   }
 
   override componentWillUnmount() {
@@ -83,22 +83,22 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   }
 
   override componentDidUpdate(before: Props) {
-    const { front } = this.props;
-    if (before.front === front) return;
-    const isOther = keyOf(before.front.id) !== keyOf(front.id);
-    if (isOther) this.setState({ offer: null });
-    const isWriting = this.#isComposing || this.#wait !== undefined;
-    if (isOther || (front.draft !== this.#told && !isWriting)) this.#take(front);
+    const { conversation } = this.props;
+    if (before.conversation === conversation) return;
+    const isOther = conversationKey(before.conversation.id) !== conversationKey(conversation.id);
+    if (isOther) this.setState({ suggestions: null });
+    const isWriting = this.#isComposing || this.#flushTimer !== undefined;
+    if (isOther || (conversation.draft !== this.#syncedText && !isWriting)) this.#loadDraft(conversation);
   }
 
   /** Puts the draft of the session into the box. */
-  #take(active: ActiveConversation) {
+  #loadDraft(active: ActiveConversation) {
     const { draft } = active;
     this.#mask(active);
     const area = this.#area.current;
-    clearTimeout(this.#wait);
-    this.#wait = undefined;
-    this.#told = draft;
+    clearTimeout(this.#flushTimer);
+    this.#flushTimer = undefined;
+    this.#syncedText = draft;
     if (!area || area.value === draft) return;
     area.value = draft;
     area.setSelectionRange(draft.length, draft.length);
@@ -106,7 +106,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   }
 
   /** Puts another text in, so that the browser can undo it. Only the difference is touched. */
-  #write({ text, at }: Typed) {
+  #write({ text, at }: TextAndCursor) {
     const area = this.#area.current;
     if (!area) return;
     const { value } = area;
@@ -119,12 +119,12 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     area.focus();
     area.setSelectionRange(from, value.length - rest);
     // Browsers take a second for a long piece.
-    if (piece.length > SHORT || !insert(piece)) area.value = text;
+    if (piece.length > UNDOABLE_LENGTH || !insert(piece)) area.value = text;
     area.setSelectionRange(at, at);
     this.#onInput();
   }
 
-  #typed(): Typed {
+  #typed(): TextAndCursor {
     const area = this.#area.current;
     return { text: area?.value ?? "", at: area?.selectionStart ?? 0 };
   }
@@ -132,52 +132,52 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   #onInput = () => {
     const area = this.#area.current;
     if (!area) return;
-    const wish = wishOf(area.value);
-    if (wish) {
+    const intent = passwordIntentOf(area.value);
+    if (intent) {
       area.value = "";
-      this.props.onPassword(wish);
+      this.props.onPassword(intent);
     }
     fit(area);
-    const isSoon = performance.now() - this.#toldAt < PAUSE_MS;
-    if (area.value.length <= LONG || !isSoon) this.flush();
-    else this.#wait ??= setTimeout(this.flush, PAUSE_MS);
-    this.#offer();
+    const isSoon = performance.now() - this.#syncedAt < THROTTLE_MS;
+    if (area.value.length <= THROTTLE_LENGTH || !isSoon) this.flush();
+    else this.#flushTimer ??= setTimeout(this.flush, THROTTLE_MS);
+    this.#suggest();
   };
 
   /** Offers names while a word with a mark is typed: `@co`, `#de`, `/jo`. */
-  #offer() {
+  #suggest() {
     const typed = this.#typed();
-    const word = this.#isComposing || typed.text.length > LONG ? "" : wordOf(typed);
-    const names = /^[@#/]/.test(word) ? this.props.talk.complete(typed.text.slice(0, typed.at)) : [];
+    const word = this.#isComposing || typed.text.length > THROTTLE_LENGTH ? "" : wordOf(typed);
+    const names = /^[@#/]/.test(word) ? this.props.session.complete(typed.text.slice(0, typed.at)) : [];
     const isUseful = names.length > 0 && names[0] !== word;
-    if (isUseful || this.state.offer)
-      this.setState({ offer: isUseful ? { names: names.slice(0, OFFERED), at: -1 } : null });
+    if (isUseful || this.state.suggestions)
+      this.setState({ suggestions: isUseful ? { names: names.slice(0, SUGGESTIONS_MAX), at: -1 } : null });
   }
 
   #choose(name: string) {
-    this.#write(take(this.#typed(), name));
-    this.setState({ offer: null });
+    this.#write(applyCompletion(this.#typed(), name));
+    this.setState({ suggestions: null });
   }
 
   /** Tab: completes the word as far as all names agree, then offers them. Returns whether it did anything. */
   #complete(): boolean {
     const typed = this.#typed();
     const word = wordOf(typed);
-    const names = word ? this.props.talk.complete(typed.text.slice(0, typed.at)) : [];
+    const names = word ? this.props.session.complete(typed.text.slice(0, typed.at)) : [];
     const [first] = names;
     if (first === undefined) return false;
     if (names.length === 1) {
       this.#choose(first);
       return true;
     }
-    const more = agreed(word, names);
+    const more = commonPrefix(word, names);
     const from = typed.at - word.length;
     if (more !== word)
       this.#write({
         text: typed.text.slice(0, from) + more + typed.text.slice(typed.at),
         at: from + more.length,
       });
-    this.setState({ offer: { names: names.slice(0, OFFERED), at: 0 } });
+    this.setState({ suggestions: { names: names.slice(0, SUGGESTIONS_MAX), at: 0 } });
     return true;
   }
 
@@ -185,7 +185,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     const area = this.#area.current;
     if (!area) return;
     this.#trackShift(event);
-    if (this.#onOffer(event) || this.#onText(event, area)) event.preventDefault();
+    if (this.#onSuggestionKey(event) || this.#onTextKey(event, area)) event.preventDefault();
   };
 
   #trackShift = (event: KeyboardEvent) => {
@@ -200,31 +200,31 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   }
 
   /** Keys for the names on offer. Returns whether it was one. */
-  #onOffer(event: KeyboardEvent): boolean {
-    const { offer } = this.state;
-    if (!offer || !this.#isPlain(event)) return false;
-    const { names, at } = offer;
+  #onSuggestionKey(event: KeyboardEvent): boolean {
+    const { suggestions } = this.state;
+    if (!suggestions || !this.#isPlain(event)) return false;
+    const { names, at } = suggestions;
     const chosen = names[at];
-    if (event.key === "ArrowDown") this.setState({ offer: { names, at: (at + 1) % names.length } });
+    if (event.key === "ArrowDown") this.setState({ suggestions: { names, at: (at + 1) % names.length } });
     else if (event.key === "ArrowUp")
-      this.setState({ offer: { names, at: (Math.max(at, 0) || names.length) - 1 } });
+      this.setState({ suggestions: { names, at: (Math.max(at, 0) || names.length) - 1 } });
     else if (event.key === "Tab") this.#choose(chosen ?? names[0] ?? "");
     else if (event.key === "Enter" && chosen !== undefined) this.#choose(chosen);
-    else if (event.key === "Escape") this.setState({ offer: null });
+    else if (event.key === "Escape") this.setState({ suggestions: null });
     else return false;
     event.stopPropagation();
     return true;
   }
 
   /** Keys for the text. Returns whether it was one that the browser does not know. */
-  #onText(event: KeyboardEvent, area: HTMLTextAreaElement): boolean {
+  #onTextKey(event: KeyboardEvent, area: HTMLTextAreaElement): boolean {
     if ((event.key === "Enter" && event.altKey) || (event.key === "j" && event.ctrlKey)) {
       return insert("\n");
     }
     if (!this.#isPlain(event)) return false;
     switch (event.key) {
       case "Enter":
-        this.say();
+        this.send();
         return true;
       case "Tab":
         return area.selectionStart === area.selectionEnd && this.#complete();
@@ -242,56 +242,56 @@ export class Box extends Component<Props, { offer: Offer | null }> {
     const { value, selectionStart, selectionEnd } = area;
     const isOneRow = !value.includes("\n") && area.scrollHeight < 2 * rowOf(area);
     const isAtEdge = by < 0 ? selectionEnd === 0 : selectionStart === value.length;
-    const text = isOneRow || isAtEdge ? this.#said.step(by, value) : null;
+    const text = isOneRow || isAtEdge ? this.#history.step(by, value) : null;
     if (text === null) return false;
     this.#write({ text, at: text.length });
     return true;
   }
 
   /** Says what stands in the box, or carries it out. What could not be understood stays in it. */
-  say = () => {
-    const { talk, onSaid, onKeys } = this.props;
-    const now = () => talk.show({ count: 0, last: null }).active;
+  send = () => {
+    const { session, onSent, onKeys } = this.props;
+    const now = () => session.show({ count: 0, last: null }).active;
     this.flush();
-    const said = this.#told;
+    const submitted = this.#syncedText;
     const before = now();
     // Somebody, or nobody, was found since the last picture: the new text in the box was not to be said.
-    if (before && before.draft !== said) {
-      this.#take(before);
+    if (before && before.draft !== submitted) {
+      this.#loadDraft(before);
       return;
     }
-    if (KEYS_HELP.includes(said.trim())) {
-      talk.act({ set_draft: "" });
+    if (SHORTCUTS_COMMANDS.includes(submitted.trim())) {
+      session.act({ set_draft: "" });
       onKeys();
     } else {
-      talk.act("submit");
+      session.act("submit");
     }
-    const front = now();
-    if (front) this.#take(front);
+    const conversation = now();
+    if (conversation) this.#loadDraft(conversation);
     // A text that was not understood is still in the box. It may be a password, so it is not remembered.
-    if (this.#told !== said && !before?.draft_has_password) this.#said.add(said);
-    this.setState({ offer: null });
-    onSaid();
+    if (this.#syncedText !== submitted && !before?.draft_has_password) this.#history.add(submitted);
+    this.setState({ suggestions: null });
+    onSent();
   };
 
-  override render({ front }: Props, { offer }: { offer: Offer | null }) {
+  override render({ conversation }: Props, { suggestions }: { suggestions: Suggestions | null }) {
     return (
       <form
         class="box"
         onSubmit={(event) => {
           event.preventDefault();
-          this.say();
+          this.send();
           this.focus();
         }}
       >
-        {offer && (
+        {suggestions && (
           <ul class="offer" id="offer" role="listbox" aria-label="Suggestions">
-            {offer.names.map((name, at) => (
+            {suggestions.names.map((name, at) => (
               <li
                 key={name}
-                id={offerId(at)}
+                id={suggestionId(at)}
                 role="option"
-                aria-selected={at === offer.at}
+                aria-selected={at === suggestions.at}
                 onPointerDown={(event) => {
                   event.preventDefault();
                   this.#choose(name);
@@ -302,20 +302,22 @@ export class Box extends Component<Props, { offer: Offer | null }> {
             ))}
           </ul>
         )}
-        {front.read_only_reason !== null && front.draft && (
+        {conversation.read_only_reason !== null && conversation.draft && (
           <p class="silence">
-            <bdi>{front.read_only_reason}</bdi>
+            <bdi>{conversation.read_only_reason}</bdi>
           </p>
         )}
         <textarea
           ref={this.#area}
           rows={1}
           dir="auto"
-          aria-label={`Message to ${front.name}`}
+          aria-label={`Message to ${conversation.name}`}
           aria-autocomplete="list"
-          aria-controls={offer ? "offer" : undefined}
-          aria-activedescendant={offer && offer.at >= 0 ? offerId(offer.at) : undefined}
-          placeholder={front.read_only_reason ?? `Message ${front.name}`}
+          aria-controls={suggestions ? "offer" : undefined}
+          aria-activedescendant={
+            suggestions && suggestions.at >= 0 ? suggestionId(suggestions.at) : undefined
+          }
+          placeholder={conversation.read_only_reason ?? `Message ${conversation.name}`}
           enterkeyhint="send"
           autocomplete="off"
           onInput={this.#onInput}
@@ -334,7 +336,7 @@ export class Box extends Component<Props, { offer: Offer | null }> {
   }
 }
 
-const offerId = (at: number) => `offer-${String(at)}`;
+const suggestionId = (at: number) => `offer-${String(at)}`;
 
 /** Puts a text in the place of what is selected. No newer way lets the browser undo it. */
 // eslint-disable-next-line @typescript-eslint/no-deprecated

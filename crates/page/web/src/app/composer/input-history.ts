@@ -1,9 +1,9 @@
 // Earlier texts, which the arrow keys bring back as in the terminal.
 
 /** Most texts that are remembered. */
-const MOST = 200;
+const ENTRIES_MAX = 200;
 
-export class Said {
+export class InputHistory {
   #texts: string[] = [];
   /** Which of them is in the box; beyond the last: a new one. */
   #at = 0;
@@ -13,7 +13,7 @@ export class Said {
   /** Remembers a text that left the box. */
   add(text: string): void {
     if (text.trim() && this.#texts.at(-1) !== text) this.#texts.push(text);
-    if (this.#texts.length > MOST) this.#texts.shift();
+    if (this.#texts.length > ENTRIES_MAX) this.#texts.shift();
     this.#at = this.#texts.length;
   }
 

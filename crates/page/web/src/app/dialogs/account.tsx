@@ -4,13 +4,13 @@ import { useEffect, useState } from "preact/hooks";
 import type { DeviceSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { ForgotPassword } from "../auth/login-screen";
-import { Field, Settle } from "../components/request-form";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
-import { dayOf, minuteOf } from "../util/time-format";
+import { Field, RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
+import { formatDay, formatTime } from "../util/time-format";
 
 /** Why somebody opened this, and what he has typed for it already. */
-export interface Wish {
+export interface PasswordIntent {
   to: "register" | "log_in" | "change";
   /** Empty, if he keeps the name he has. */
   name: string;
@@ -21,7 +21,7 @@ export interface Wish {
 const firstLine = (pasted: string) => pasted.replace(/[\r\n].*/s, "");
 
 /** If a password is begun in the box, this takes it over, so that nobody sees it: `/login ann `. */
-export function wishOf(typed: string): Wish | null {
+export function passwordIntentOf(typed: string): PasswordIntent | null {
   const present = /^\s*\/pass(?:word|wd)?\s+(.*)$/is.exec(typed)?.[1];
   if (present !== undefined) return { to: "change", name: "", password: firstLine(present) };
   const found = /^\s*\/(register|signup|login|signin)\s+@?(\S+)\s+(.*)$/is.exec(typed);
@@ -31,23 +31,23 @@ export function wishOf(typed: string): Wish | null {
 }
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   me: string;
   now: number;
-  wish: Wish | undefined;
+  intent: PasswordIntent | undefined;
   /** Forgets the account in this browser. */
   leave: () => void;
   onClose: () => void;
 }
 
-export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
-  useEffect(() => talk.act({ account: "load_account" }), [talk]);
-  const { devices, resets } = talk.affairs();
-  const login = wish?.to === "log_in" ? wish : undefined;
+export function AccountDialog({ session, me, now, intent, leave, onClose }: Props) {
+  useEffect(() => session.act({ account: "load_account" }), [session]);
+  const { devices, resets } = session.accountState();
+  const login = intent?.to === "log_in" ? intent : undefined;
   // This may be begun before it is known whether the account has a password.
-  const change = wish?.to === "change" ? wish : undefined;
+  const change = intent?.to === "change" ? intent : undefined;
   return (
-    <Sheet name="My account" look="middle" onClose={onClose}>
+    <Dialog name="My account" variant="middle" onClose={onClose}>
       <h2>My account</h2>
       {devices.length > 0 && (
         <>
@@ -56,22 +56,25 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
           </p>
           {resets.map(({ by, at_ms: at }) => (
             <p key={at} class="warm">
-              Your password was reset with a link from <bdi>{by}</bdi>: {dayOf(at, now)}, {minuteOf(at)}.
+              Your password was reset with a link from <bdi>{by}</bdi>: {formatDay(at, now)}, {formatTime(at)}
+              .
             </p>
           ))}
-          <Devices talk={talk} devices={devices} now={now} />
+          <Devices session={session} devices={devices} now={now} />
         </>
       )}
-      {(devices.length > 0 || change) && <ChangePassword talk={talk} me={me} given={change?.password} />}
+      {(devices.length > 0 || change) && (
+        <ChangePassword session={session} me={me} given={change?.password} />
+      )}
       {!devices.length && !login && !change && (
-        <Keep talk={talk} name={wish?.name ?? me} given={wish?.password ?? ""} />
+        <RegisterForm session={session} name={intent?.name ?? me} given={intent?.password ?? ""} />
       )}
       <details open={login !== undefined}>
         <summary>Log in to another account</summary>
         {!devices.length && (
           <p>Your guest account has no password, so you will lose it if you log in to another one.</p>
         )}
-        <LogIn talk={talk} wish={login} onDone={onClose} />
+        <LoginForm session={session} intent={login} onDone={onClose} />
       </details>
       {devices.length > 0 ? (
         <button class="link" onClick={leave}>
@@ -80,7 +83,7 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
       ) : (
         <ConfirmButton
           label="Log out of this browser…"
-          look="link"
+          variant="link"
           title="Log out without a password?"
           action="Log out"
           onConfirm={leave}
@@ -89,11 +92,19 @@ export function AccountSheet({ talk, me, now, wish, leave, onClose }: Props) {
           owner of this chat could restore your account. To keep it, cancel and set a password first.
         </ConfirmButton>
       )}
-    </Sheet>
+    </Dialog>
   );
 }
 
-function Keep({ talk, name: known, given }: { talk: Talk; name: string; given: string }) {
+function RegisterForm({
+  session,
+  name: known,
+  given,
+}: {
+  session: ChatSession;
+  name: string;
+  given: string;
+}) {
   // A name with a mark was given because the name itself is somebody else's. It cannot be kept.
   const [name, setName] = useState(known.includes("~") ? "" : known);
   const [password, setPassword] = useState(given);
@@ -103,10 +114,10 @@ function Keep({ talk, name: known, given }: { talk: Talk; name: string; given: s
         You are a guest, so your account exists only in this browser. Set a password to reserve your nickname
         and log in from any device.
       </p>
-      <Settle
-        talk={talk}
-        does="Register"
-        affair={() => (name.trim() && password ? { register: [name.trim(), password] } : null)}
+      <RequestForm
+        session={session}
+        submitLabel="Register"
+        request={() => (name.trim() && password ? { register: [name.trim(), password] } : null)}
       >
         <Field name="Nickname" value={name} set={setName} fill="username" />
         <Field
@@ -117,19 +128,27 @@ function Keep({ talk, name: known, given }: { talk: Talk; name: string; given: s
           fill="new-password"
           isFirst={name !== ""}
         />
-      </Settle>
+      </RequestForm>
     </>
   );
 }
 
-function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onDone: () => void }) {
-  const [name, setName] = useState(wish?.name ?? "");
-  const [password, setPassword] = useState(wish?.password ?? "");
+function LoginForm({
+  session,
+  intent,
+  onDone,
+}: {
+  session: ChatSession;
+  intent: PasswordIntent | undefined;
+  onDone: () => void;
+}) {
+  const [name, setName] = useState(intent?.name ?? "");
+  const [password, setPassword] = useState(intent?.password ?? "");
   return (
-    <Settle
-      talk={talk}
-      does="Log in"
-      affair={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
+    <RequestForm
+      session={session}
+      submitLabel="Log in"
+      request={() => (name.trim() && password ? { log_in: [name.trim(), password] } : null)}
       onDone={onDone}
     >
       <Field name="Account nickname" value={name} set={setName} fill="username" />
@@ -139,13 +158,13 @@ function LogIn({ talk, wish, onDone }: { talk: Talk; wish: Wish | undefined; onD
         value={password}
         set={setPassword}
         fill="current-password"
-        isFirst={wish !== undefined}
+        isFirst={intent !== undefined}
       />
-    </Settle>
+    </RequestForm>
   );
 }
 
-function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[]; now: number }) {
+function Devices({ session, devices, now }: { session: ChatSession; devices: DeviceSummary[]; now: number }) {
   return (
     <>
       <h3>Logged-in devices</h3>
@@ -154,12 +173,12 @@ function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[];
           <li key={device.id}>
             <bdi>{device.name}</bdi>
             <small>
-              since {dayOf(device.since_ms, now)}, {minuteOf(device.since_ms)}
+              since {formatDay(device.since_ms, now)}, {formatTime(device.since_ms)}
             </small>
             {device.is_current ? (
               <small>this device</small>
             ) : (
-              <button class="link" onClick={() => talk.act({ account: { revoke_device: device.id } })}>
+              <button class="link" onClick={() => session.act({ account: { revoke_device: device.id } })}>
                 Log out
               </button>
             )}
@@ -171,23 +190,23 @@ function Devices({ talk, devices, now }: { talk: Talk; devices: DeviceSummary[];
 }
 
 interface ChangeProps {
-  talk: Talk;
+  session: ChatSession;
   me: string;
   /** What was already typed of the present one. */
   given: string | undefined;
 }
 
-function ChangePassword({ talk, me, given }: ChangeProps) {
+function ChangePassword({ session, me, given }: ChangeProps) {
   const [old, setOld] = useState(given ?? "");
   const [next, setNext] = useState("");
   const [isChanged, setChanged] = useState(false);
   return (
     <details open={given !== undefined}>
       <summary>Change password</summary>
-      <Settle
-        talk={talk}
-        does="Save password"
-        affair={() => (old && next ? { change_password: [old, next] } : null)}
+      <RequestForm
+        session={session}
+        submitLabel="Save password"
+        request={() => (old && next ? { change_password: [old, next] } : null)}
         onDone={() => {
           setOld("");
           setNext("");
@@ -205,7 +224,7 @@ function ChangePassword({ talk, me, given }: ChangeProps) {
           isFirst={given !== undefined}
         />
         <Field name="New password" type="password" value={next} set={setNext} fill="new-password" />
-      </Settle>
+      </RequestForm>
       <ForgotPassword />
       {isChanged && (
         <p role="status">Password changed. Your other devices must log in again with the new password.</p>

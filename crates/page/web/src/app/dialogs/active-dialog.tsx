@@ -2,20 +2,20 @@
 
 import type { ComponentChildren } from "preact";
 import type { Action, Snapshot } from "../../types";
-import { AccountSheet, type Wish } from "./account";
-import { BrowseSheet } from "./browse-rooms";
-import { PersonCard, RoomCard } from "./user-and-room-cards";
-import { ChatNameSheet } from "./chat-name";
-import { GroupSheet } from "./new-group";
-import { InviteSheet } from "./invite";
-import { Jump } from "./quick-switcher";
-import { KeysSheet } from "./shortcuts-help";
-import { MeCard } from "./profile-menu";
-import { OwnerSheet } from "./admin";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { AccountDialog, type PasswordIntent } from "./account";
+import { BrowseRoomsDialog } from "./browse-rooms";
+import { UserCard, RoomCard } from "./user-and-room-cards";
+import { ChatNameDialog } from "./chat-name";
+import { NewGroupDialog } from "./new-group";
+import { InviteDialog } from "./invite";
+import { QuickSwitcher } from "./quick-switcher";
+import { ShortcutsDialog } from "./shortcuts-help";
+import { ProfileMenu } from "./profile-menu";
+import { AdminDialog } from "./admin";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
-export type Open =
+export type DialogState =
   | "jump"
   | "keys"
   | "group"
@@ -31,72 +31,76 @@ export type Open =
   | "home"
   /** `name` is proposed for a new room. */
   | { what: "browse"; name: string }
-  | { what: "account"; wish?: Wish }
+  | { what: "account"; intent?: PasswordIntent }
   | { what: "me"; beside: DOMRect }
   | { what: "room"; beside: DOMRect }
   | { what: "person"; beside: DOMRect; account: string; nick: string };
 
 interface Props {
-  open: Open;
-  screen: Snapshot;
-  talk: Talk;
+  open: DialogState;
+  snapshot: Snapshot;
+  session: ChatSession;
   /** Forgets the account in this browser. */
   leave: () => void;
   list: ComponentChildren;
-  crowd: ComponentChildren;
+  memberList: ComponentChildren;
   act: (act: Action) => void;
   /** Does something that leads to another conversation. */
   go: (act: Action) => void;
   command: (text: string) => void;
-  setOpen: (open: Open | null) => void;
+  setOpen: (open: DialogState | null) => void;
 }
 
-export function Opened(props: Props) {
-  const { open, screen, talk, leave, list, crowd, act, go, command, setOpen } = props;
-  const { active: front, me, clock_ms: now } = screen;
+export function ActiveDialog(props: Props) {
+  const { open, snapshot, session, leave, list, memberList, act, go, command, setOpen } = props;
+  const { active: conversation, me, clock_ms: now } = snapshot;
   const onClose = () => setOpen(null);
-  const joined = screen.conversations;
+  const joined = snapshot.conversations;
   if (open === "jump") {
     const create = (name: string) => setOpen({ what: "browse", name });
-    return <Jump {...{ talk, create, onClose }} list={joined} act={go} />;
+    return <QuickSwitcher {...{ session, create, onClose }} list={joined} act={go} />;
   }
   if (typeof open === "object" && open.what === "browse")
     return (
-      <BrowseSheet {...{ talk, joined, go, onClose }} name={open.name} startGroup={() => setOpen("group")} />
+      <BrowseRoomsDialog
+        {...{ session, joined, go, onClose }}
+        name={open.name}
+        startGroup={() => setOpen("group")}
+      />
     );
-  if (open === "keys") return <KeysSheet onClose={onClose} />;
-  if (open === "group") return <GroupSheet {...{ screen, command, onClose }} />;
+  if (open === "keys") return <ShortcutsDialog onClose={onClose} />;
+  if (open === "group") return <NewGroupDialog {...{ snapshot, command, onClose }} />;
   if (open === "owner")
-    return <OwnerSheet {...{ talk, now, onClose }} invite={() => setOpen("invite_all")} />;
+    return <AdminDialog {...{ session, now, onClose }} invite={() => setOpen("invite_all")} />;
   if (open === "invite" || open === "invite_all")
-    return <InviteSheet {...{ talk, screen, onClose }} toRoom={open === "invite"} />;
-  if (open === "chat_name") return <ChatNameSheet {...{ talk, onClose }} name={screen.chat.name} />;
+    return <InviteDialog {...{ session, snapshot, onClose }} toRoom={open === "invite"} />;
+  if (open === "chat_name") return <ChatNameDialog {...{ session, onClose }} name={snapshot.chat.name} />;
   if (open === "list" || open === "home") {
     return (
-      <Sheet name="Conversations" look="drawer" isHome={open === "home"} onClose={onClose}>
+      <Dialog name="Conversations" variant="drawer" isHome={open === "home"} onClose={onClose}>
         {list}
-      </Sheet>
+      </Dialog>
     );
   }
-  if (!front) return null;
+  if (!conversation) return null;
   if (open === "crowd") {
     return (
-      <Sheet name={`Members of ${front.name}`} look="drawer right" onClose={onClose}>
-        {crowd}
-      </Sheet>
+      <Dialog name={`Members of ${conversation.name}`} variant="drawer right" onClose={onClose}>
+        {memberList}
+      </Dialog>
     );
   }
   if (open.what === "account")
-    return <AccountSheet {...{ talk, me, now, leave, onClose }} wish={open.wish} />;
-  const { people } = front.members;
+    return <AccountDialog {...{ session, me, now, leave, onClose }} intent={open.intent} />;
+  const { people } = conversation.members;
   const mine = people.find((person) => person.nick === me);
   const card = { beside: open.beside, onClose, command };
   const isMe = open.what === "person" && (mine ? mine.account === open.account : open.nick === me);
   if (open.what === "me" || isMe) {
     return (
-      <MeCard
+      <ProfileMenu
         {...card}
-        talk={talk}
+        session={session}
         me={me}
         isAway={mine !== undefined && mine.presence !== "online"}
         open={setOpen}
@@ -104,20 +108,20 @@ export function Opened(props: Props) {
     );
   }
   // In a conversation of two, the card of the other one is that of the conversation.
-  if (open.what === "room" || "person" in front.id) {
-    const isMuted = screen.conversations.some((entry) => entry.is_active && entry.is_muted);
+  if (open.what === "room" || "person" in conversation.id) {
+    const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
     const mute = () => {
       onClose();
-      act(isMuted ? { unmute: front.id } : { mute: front.id });
+      act(isMuted ? { unmute: conversation.id } : { mute: conversation.id });
     };
     return (
       <RoomCard
         {...card}
-        front={front}
-        rules={front.rules}
+        conversation={conversation}
+        rules={conversation.rules}
         isMuted={isMuted}
         mute={mute}
-        leave={() => go({ leave: front.id })}
+        leave={() => go({ leave: conversation.id })}
         invite={() => setOpen("invite")}
       />
     );
@@ -125,14 +129,14 @@ export function Opened(props: Props) {
   const { account } = open;
   const person = people.find((person) => person.account === account);
   return (
-    <PersonCard
+    <UserCard
       {...card}
-      talk={talk}
+      session={session}
       account={account}
       nick={person?.nick ?? open.nick}
       person={person}
-      room={front.id.room}
-      rank={front.role}
+      room={conversation.id.room}
+      role={conversation.role}
       now={now}
       // By the account, since somebody else may have the name by now.
       write={() => go({ open: { person: account } })}

@@ -6,42 +6,42 @@ import type { AccountAction, RoomSummary, UserSummary } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { ReleaseName } from "./release-name";
 import { ResetButton } from "../auth/password-reset";
-import { Field, Settle } from "../components/request-form";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
-import { lasting } from "../util/time-format";
+import { Field, RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
+import { formatDuration } from "../util/time-format";
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   now: number;
   invite: () => void;
   onClose: () => void;
 }
 
 /** Most rows that are drawn at once. Others are found by typing some of their letters. */
-const MOST = 200;
+const ROWS_MAX = 200;
 
-export function OwnerSheet({ talk, now, invite, onClose }: Props) {
-  const [letters, setLetters] = useState("");
+export function AdminDialog({ session, now, invite, onClose }: Props) {
+  const [query, setQuery] = useState("");
   const [part, setPart] = useState<"People" | "Rooms">("People");
   useEffect(() => {
-    talk.act({ account: "load_users" });
-    talk.act({ account: "load_rooms" });
-  }, [talk]);
-  const { users: people, rooms, status: outcome } = talk.affairs();
-  const fits = (name: string) => name.toLowerCase().includes(letters.trim().toLowerCase());
+    session.act({ account: "load_users" });
+    session.act({ account: "load_rooms" });
+  }, [session]);
+  const { users: people, rooms, status: outcome } = session.accountState();
+  const fits = (name: string) => name.toLowerCase().includes(query.trim().toLowerCase());
   const found =
     part === "People"
       ? people
           .filter((one) => fits(one.nick))
           .sort((a, b) => a.nick.localeCompare(b.nick))
-          .map((one) => <Somebody key={one.account} one={one} now={now} talk={talk} />)
+          .map((one) => <UserRow key={one.account} one={one} now={now} session={session} />)
       : rooms
           .filter((one) => fits(one.name))
           .sort((a, b) => a.name.localeCompare(b.name))
-          .map((one) => <Room key={one.id} one={one} people={people} talk={talk} />);
+          .map((one) => <Room key={one.id} one={one} people={people} session={session} />);
   return (
-    <Sheet name="Manage people and rooms" look="middle wide" onClose={onClose}>
+    <Dialog name="Manage people and rooms" variant="middle wide" onClose={onClose}>
       <h2>Manage people and rooms</h2>
       <fieldset aria-label="Show">
         {(["People", "Rooms"] as const).map((one) => (
@@ -56,8 +56,8 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
       <input
         aria-label={`Search ${part.toLowerCase()}`}
         placeholder="Search…"
-        value={letters}
-        onInput={(event) => setLetters(event.currentTarget.value)}
+        value={query}
+        onInput={(event) => setQuery(event.currentTarget.value)}
         autocomplete="off"
       />
       {typeof outcome === "object" && (
@@ -66,14 +66,14 @@ export function OwnerSheet({ talk, now, invite, onClose }: Props) {
         </p>
       )}
       <div class="rows">
-        {found.slice(0, MOST)}
-        {found.length > MOST && <p>and {found.length - MOST} more</p>}
+        {found.slice(0, ROWS_MAX)}
+        {found.length > ROWS_MAX && <p>and {found.length - ROWS_MAX} more</p>}
         {!found.length && <p>No results.</p>}
       </div>
       <button class="strong" onClick={invite}>
         Invite people
       </button>
-    </Sheet>
+    </Dialog>
   );
 }
 
@@ -89,24 +89,24 @@ function Row({ name, note, children }: { name: string; note: string; children: C
   );
 }
 
-interface SomebodyProps {
+interface UserRowProps {
   one: UserSummary;
   now: number;
-  talk: Talk;
+  session: ChatSession;
 }
 
-function Somebody({ one, now, talk }: SomebodyProps) {
-  const settle = (affair: AccountAction) => () => talk.act({ account: affair });
-  const { account, nick, role: rank, presence: state, suspended } = one;
+function UserRow({ one, now, session }: UserRowProps) {
+  const send = (request: AccountAction) => () => session.act({ account: request });
+  const { account, nick, role, presence: state, suspended } = one;
   const since = state !== "online" && "offline" in state ? state.offline.since_ms : 0;
   const notes = [
-    rank === "founder" ? "owner" : rank === "moderator" ? "can invite" : "",
+    role === "founder" ? "owner" : role === "moderator" ? "can invite" : "",
     suspended === null ? "" : "suspended",
     one.is_registered ? "" : "guest",
     state === "online"
       ? "online"
       : since
-        ? `offline for ${lasting(Math.max(now - since, 0))}`
+        ? `offline for ${formatDuration(Math.max(now - since, 0))}`
         : "away" in state
           ? "away"
           : "offline",
@@ -114,35 +114,35 @@ function Somebody({ one, now, talk }: SomebodyProps) {
   return (
     <Row name={nick} note={notes.filter(Boolean).join(", ")}>
       {suspended !== null && <p>{suspended}</p>}
-      {rank === "founder" ? (
+      {role === "founder" ? (
         <p>You own this chat. To transfer it, choose another person.</p>
       ) : suspended !== null ? (
-        <button onClick={settle({ unsuspend: account })}>Lift suspension</button>
+        <button onClick={send({ unsuspend: account })}>Lift suspension</button>
       ) : (
         <>
           <button
-            onClick={settle({ set_cluster_role: [account, rank === "moderator" ? "member" : "moderator"] })}
+            onClick={send({ set_cluster_role: [account, role === "moderator" ? "member" : "moderator"] })}
           >
-            {rank === "moderator" ? "Disallow inviting" : "Allow inviting"}
+            {role === "moderator" ? "Disallow inviting" : "Allow inviting"}
           </button>
-          <ResetButton {...{ talk, account, nick }} />
+          <ResetButton {...{ session, account, nick }} />
           <ConfirmButton
             title={`Suspend ${nick}?`}
             action="Suspend"
-            onConfirm={settle({ suspend: [account, ""] })}
+            onConfirm={send({ suspend: [account, ""] })}
           >
             They are disconnected and can't use this chat until you lift the suspension.
           </ConfirmButton>
         </>
       )}
-      {!one.is_registered && state !== "online" && <ReleaseName {...{ talk, account, nick }} />}
-      {rank !== "founder" && suspended === null && (
+      {!one.is_registered && state !== "online" && <ReleaseName {...{ session, account, nick }} />}
+      {role !== "founder" && suspended === null && (
         <>
           <hr />
           <ConfirmButton
             title={`Transfer ownership to ${nick}?`}
             action="Transfer ownership"
-            onConfirm={settle({ set_cluster_role: [account, "founder"] })}
+            onConfirm={send({ set_cluster_role: [account, "founder"] })}
           >
             They become the owner of this chat, and you stop being its owner. You can't undo this here.
           </ConfirmButton>
@@ -152,7 +152,7 @@ function Somebody({ one, now, talk }: SomebodyProps) {
   );
 }
 
-function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; talk: Talk }) {
+function Room({ one, people, session }: { one: RoomSummary; people: UserSummary[]; session: ChatSession }) {
   const [nick, setNick] = useState("");
   const members = `${String(one.members)} ${one.members === 1 ? "member" : "members"}`;
   return (
@@ -160,16 +160,16 @@ function Room({ one, people, talk }: { one: RoomSummary; people: UserSummary[]; 
       {one.moderators ? (
         <p>This room has {one.moderators === 1 ? "1 moderator" : `${String(one.moderators)} moderators`}.</p>
       ) : (
-        <Settle
-          talk={talk}
-          does="Make moderator"
-          affair={() => {
+        <RequestForm
+          session={session}
+          submitLabel="Make moderator"
+          request={() => {
             const account = people.find((person) => person.nick === nick.trim())?.account;
             return account === undefined ? null : { appoint_moderator: [one.id, account] };
           }}
         >
           <Field name="Nickname of the new moderator" value={nick} set={setNick} />
-        </Settle>
+        </RequestForm>
       )}
     </Row>
   );

@@ -2,15 +2,15 @@
 
 import { useEffect, useState } from "preact/hooks";
 import type { Action, ConversationSummary, DirectoryRoom } from "../../types";
-import { Field, Settle } from "../components/request-form";
-import { Sheet } from "../components/dialog";
-import { type Talk, keyOf } from "../chat-session";
+import { Field, RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import { type ChatSession, conversationKey } from "../chat-session";
 
 /** The most rooms that are listed at once. Searching finds the others. */
 const LISTED_MAX = 200;
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   /** The user's own conversations. */
   joined: ConversationSummary[];
   /** The name to propose for a new room. */
@@ -21,15 +21,15 @@ interface Props {
   onClose: () => void;
 }
 
-export function BrowseSheet({ talk, joined, name, go, startGroup, onClose }: Props) {
+export function BrowseRoomsDialog({ session, joined, name, go, startGroup, onClose }: Props) {
   const [query, setQuery] = useState("");
-  useEffect(() => talk.act({ account: "load_directory" }), [talk]);
-  const { rooms, status } = talk.affairs().directory;
+  useEffect(() => session.act({ account: "load_directory" }), [session]);
+  const { rooms, status } = session.accountState().directory;
   const wanted = query.trim().replace(/^#/, "").toLowerCase();
   const found = rooms.filter((room) => `${room.name}\n${room.topic}`.toLowerCase().includes(wanted));
-  const mine = new Set(joined.map(({ id }) => keyOf(id)));
+  const mine = new Set(joined.map(({ id }) => conversationKey(id)));
   return (
-    <Sheet name="Browse or create" look="middle browse" onClose={onClose}>
+    <Dialog name="Browse or create" variant="middle browse" onClose={onClose}>
       <h2>Browse or create</h2>
       <input
         type="search"
@@ -42,7 +42,7 @@ export function BrowseSheet({ talk, joined, name, go, startGroup, onClose }: Pro
       <div class="directory">
         <ul aria-label="Rooms">
           {found.slice(0, LISTED_MAX).map((room) => (
-            <Room key={room.id} room={room} isJoined={mine.has(keyOf({ room: room.id }))} go={go} />
+            <Room key={room.id} room={room} isJoined={mine.has(conversationKey({ room: room.id }))} go={go} />
           ))}
         </ul>
         {found.length > LISTED_MAX && <p>Search to see {found.length - LISTED_MAX} more.</p>}
@@ -54,11 +54,11 @@ export function BrowseSheet({ talk, joined, name, go, startGroup, onClose }: Pro
           !found.length && <p role="status">{status === "done" ? "No rooms found." : "Loading rooms…"}</p>
         )}
       </div>
-      <CreateRoom talk={talk} proposed={name} onDone={onClose} />
+      <CreateRoom session={session} proposed={name} onDone={onClose} />
       <button class="link" onClick={startGroup}>
         Or start a private group…
       </button>
-    </Sheet>
+    </Dialog>
   );
 }
 
@@ -85,14 +85,22 @@ function Room({ room, isJoined, go }: { room: DirectoryRoom; isJoined: boolean; 
   );
 }
 
-function CreateRoom({ talk, proposed, onDone }: { talk: Talk; proposed: string; onDone: () => void }) {
+function CreateRoom({
+  session,
+  proposed,
+  onDone,
+}: {
+  session: ChatSession;
+  proposed: string;
+  onDone: () => void;
+}) {
   const [name, setName] = useState(proposed);
   const [isPrivate, setPrivate] = useState(false);
   return (
-    <Settle
-      talk={talk}
-      does="Create room"
-      affair={() => ({ create_room: { name, is_private: isPrivate } })}
+    <RequestForm
+      session={session}
+      submitLabel="Create room"
+      request={() => ({ create_room: { name, is_private: isPrivate } })}
       onDone={onDone}
     >
       <h3>Create a room</h3>
@@ -113,6 +121,6 @@ function CreateRoom({ talk, proposed, onDone }: { talk: Talk; proposed: string; 
       <small>
         {isPrivate ? "Only people you invite can find and read it." : "Anyone in this chat can join it."}
       </small>
-    </Settle>
+    </RequestForm>
   );
 }

@@ -1,25 +1,30 @@
 // The dialog in which the owner names the chat.
 
 import { useState } from "preact/hooks";
-import { Settle } from "../components/request-form";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   /** The current name, if there is one. */
   name: string | null;
   onClose: () => void;
 }
 
-export function ChatNameSheet({ talk, name, onClose }: Props) {
+export function ChatNameDialog({ session, name, onClose }: Props) {
   const [typed, setTyped] = useState(name ?? "");
   const [title] = useState(name === null ? "Name your chat" : "Rename the chat");
   return (
-    <Sheet name={title} look="middle" onClose={onClose}>
+    <Dialog name={title} variant="middle" onClose={onClose}>
       <h2>{title}</h2>
       <p>Everyone sees this name in the sidebar and on invitations. You can change it later.</p>
-      <Settle talk={talk} does="Save name" affair={() => ({ set_chat_name: typed })} onDone={onClose}>
+      <RequestForm
+        session={session}
+        submitLabel="Save name"
+        request={() => ({ set_chat_name: typed })}
+        onDone={onClose}
+      >
         <label>
           <small>Chat name</small>
           <input
@@ -30,7 +35,7 @@ export function ChatNameSheet({ talk, name, onClose }: Props) {
             autofocus
           />
         </label>
-      </Settle>
-    </Sheet>
+      </RequestForm>
+    </Dialog>
   );
 }

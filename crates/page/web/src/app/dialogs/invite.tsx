@@ -5,10 +5,10 @@ import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { AccountAction, InvitationSummary, Snapshot } from "../../types";
 import { ConfirmButton } from "../components/confirm";
 import { webLinkOf } from "../util/links";
-import { Field, Settle } from "../components/request-form";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
-import { dayOf } from "../util/time-format";
+import { Field, RequestForm } from "../components/request-form";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
+import { formatDay } from "../util/time-format";
 
 /** The most invitations that are drawn at once. */
 const SHOWN_MAX = 100;
@@ -16,20 +16,20 @@ const SHOWN_MAX = 100;
 const PEOPLE_MAX = 10_000;
 
 interface Props {
-  talk: Talk;
-  screen: Snapshot;
+  session: ChatSession;
+  snapshot: Snapshot;
   /** Whether the link leads to the active room by default. */
   toRoom: boolean;
   onClose: () => void;
 }
 
-export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
-  const { chat, active } = screen;
+export function InviteDialog({ session, snapshot, toRoom, onClose }: Props) {
+  const { chat, active } = snapshot;
   const [isCreated, setCreated] = useState(false);
   const [isRoomChosen, setRoomChosen] = useState(toRoom);
   const [people, setPeople] = useState("5");
-  useEffect(() => talk.act({ account: "load_invitations" }), [talk]);
-  const { links, created_invitation: created, invitations } = talk.affairs();
+  useEffect(() => session.act({ account: "load_invitations" }), [session]);
+  const { links, created_invitation: created, invitations } = session.accountState();
   const moderated =
     active && "room" in active.id && active.role !== "member"
       ? { id: active.id.room, name: active.name }
@@ -39,9 +39,9 @@ export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
   const submit = (): AccountAction => ({ invite: [room?.id ?? null, Number(people)] });
 
   return (
-    <Sheet name="Invite people" look="middle invite" onClose={onClose}>
+    <Dialog name="Invite people" variant="middle invite" onClose={onClose}>
       <h2>Invite people</h2>
-      {!chat.can_invite && !talk.allowsGuests() && (
+      {!chat.can_invite && !session.allowsGuests() && (
         <p>
           Only the owner and people chosen by the owner can invite newcomers.
           {room && " Your link works for people who already have an account."}
@@ -65,7 +65,12 @@ export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
           </button>
         </>
       ) : chat.can_invite || room ? (
-        <Settle talk={talk} does="Create link" affair={submit} onDone={() => setCreated(true)}>
+        <RequestForm
+          session={session}
+          submitLabel="Create link"
+          request={submit}
+          onDone={() => setCreated(true)}
+        >
           <label>
             <small>Number of people</small>
             <input
@@ -90,9 +95,9 @@ export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
               </span>
             </label>
           )}
-        </Settle>
+        </RequestForm>
       ) : (
-        talk.allowsGuests() && (
+        session.allowsGuests() && (
           <>
             <p>Anyone who opens this link can join.</p>
             <CopyLink link={`${location.origin}/`} />
@@ -100,13 +105,13 @@ export function InviteSheet({ talk, screen, toRoom, onClose }: Props) {
         )
       )}
       <ActiveInvitations
-        talk={talk}
+        session={session}
         invitations={invitations}
-        now={screen.clock_ms}
+        now={snapshot.clock_ms}
         createdId={link && created?.id}
         onRevoked={(id) => (id === null || id === created?.id) && setCreated(false)}
       />
-    </Sheet>
+    </Dialog>
   );
 }
 
@@ -139,7 +144,7 @@ export function CopyLink({ link, label = "Invitation link" }: { link: string; la
 }
 
 interface ListProps {
-  talk: Talk;
+  session: ChatSession;
   invitations: InvitationSummary[];
   now: number;
   /** The ID of the link that the dialog shows. */
@@ -148,16 +153,16 @@ interface ListProps {
   onRevoked: (id: string | null) => void;
 }
 
-function ActiveInvitations({ talk, invitations, now, createdId, onRevoked }: ListProps) {
+function ActiveInvitations({ session, invitations, now, createdId, onRevoked }: ListProps) {
   const [pasted, setPasted] = useState("");
   const [isRevoking, setRevoking] = useState(false);
-  const status = isRevoking ? talk.affairs().status : "idle";
+  const status = isRevoking ? session.accountState().status : "idle";
   useEffect(() => {
     if (status === "done") setRevoking(false);
   }, [status]);
   const revoke = (id: string | null) => {
     setRevoking(true);
-    talk.act({ account: id === null ? "revoke_all_invitations" : { revoke_invitation: id } });
+    session.act({ account: id === null ? "revoke_all_invitations" : { revoke_invitation: id } });
     onRevoked(id);
   };
   if (invitations.length === 0) return null;
@@ -179,7 +184,8 @@ function ActiveInvitations({ talk, invitations, now, createdId, onRevoked }: Lis
                 {invitation.id === createdId && " (the link above)"}
               </span>
               <small>
-                {invitation.used} of {invitation.people} used · expires {dayOf(invitation.expires_ms, now)}
+                {invitation.used} of {invitation.people} used · expires{" "}
+                {formatDay(invitation.expires_ms, now)}
               </small>
             </div>
             <ConfirmButton
@@ -201,17 +207,17 @@ function ActiveInvitations({ talk, invitations, now, createdId, onRevoked }: Lis
       )}
       <details>
         <summary>More ways to revoke</summary>
-        <Settle
-          talk={talk}
-          does="Revoke pasted link"
-          affair={() => (pasted.trim() ? { revoke_invitation: pasted } : null)}
+        <RequestForm
+          session={session}
+          submitLabel="Revoke pasted link"
+          request={() => (pasted.trim() ? { revoke_invitation: pasted } : null)}
           onDone={() => {
             setPasted("");
             onRevoked(null);
           }}
         >
           <Field name="Paste a link" value={pasted} set={setPasted} />
-        </Settle>
+        </RequestForm>
         <ConfirmButton title="Revoke all invitations?" action="Revoke all" onConfirm={() => revoke(null)}>
           Every link in this list stops working permanently. People who have already joined stay.
         </ConfirmButton>

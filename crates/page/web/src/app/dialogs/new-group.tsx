@@ -2,30 +2,32 @@
 
 import { useState } from "preact/hooks";
 import type { Snapshot } from "../../types";
-import { Face } from "../timeline/message-row";
-import { Sheet } from "../components/dialog";
+import { Avatar } from "../timeline/message-row";
+import { Dialog } from "../components/dialog";
 
 interface Props {
-  screen: Snapshot;
+  snapshot: Snapshot;
   /** Carries out a command as if it were typed. */
   command: (text: string) => void;
   onClose: () => void;
 }
 
 /** Most people to choose from: others are typed. */
-const OFFERED = 40;
+const SUGGESTIONS_MAX = 40;
 
-export function GroupSheet({ screen, command, onClose }: Props) {
+export function NewGroupDialog({ snapshot, command, onClose }: Props) {
   const [chosen, setChosen] = useState<string[]>([]);
   const [typed, setTyped] = useState("");
-  const there = screen.active?.members.people.map((person) => person.nick) ?? [];
-  const others = screen.conversations.filter((entry) => "person" in entry.id).map((entry) => entry.name);
-  const known = [...new Set([...others, ...there])].filter((nick) => nick !== screen.me).slice(0, OFFERED);
+  const there = snapshot.active?.members.people.map((person) => person.nick) ?? [];
+  const others = snapshot.conversations.filter((entry) => "person" in entry.id).map((entry) => entry.name);
+  const known = [...new Set([...others, ...there])]
+    .filter((nick) => nick !== snapshot.me)
+    .slice(0, SUGGESTIONS_MAX);
   const people = [...new Set([...chosen, ...typed.split(/[\s,]+/).filter(Boolean)])];
-  const turn = (nick: string) =>
+  const toggle = (nick: string) =>
     setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
   return (
-    <Sheet name="New private group" look="middle" onClose={onClose}>
+    <Dialog name="New private group" variant="middle" onClose={onClose}>
       <h2>New private group</h2>
       <p>A group is a private room that only its members can find. Choose who to add:</p>
       <form
@@ -38,8 +40,13 @@ export function GroupSheet({ screen, command, onClose }: Props) {
       >
         <div class="chips">
           {known.map((nick) => (
-            <button key={nick} type="button" aria-pressed={chosen.includes(nick)} onClick={() => turn(nick)}>
-              <Face nick={nick} />
+            <button
+              key={nick}
+              type="button"
+              aria-pressed={chosen.includes(nick)}
+              onClick={() => toggle(nick)}
+            >
+              <Avatar nick={nick} />
               <bdi>{nick}</bdi>
             </button>
           ))}
@@ -58,6 +65,6 @@ export function GroupSheet({ screen, command, onClose }: Props) {
           Create group
         </button>
       </form>
-    </Sheet>
+    </Dialog>
   );
 }

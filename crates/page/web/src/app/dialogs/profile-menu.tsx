@@ -1,11 +1,11 @@
 // What opens beside one's own name: what one is called, what calls one, and how the page looks on this device.
 
 import { useEffect, useState } from "preact/hooks";
-import { askToNotify, canNotify, mayNotify, ring } from "../notifications";
-import { type CardProps, Switch, doer } from "./user-and-room-cards";
-import { type Theme, own } from "../local-settings";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { askToNotify, canNotify, mayNotify, playSound } from "../notifications";
+import { type CardProps, Switch, closeAndRun } from "./user-and-room-cards";
+import { type Theme, localSettings } from "../local-settings";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
 const THEMES: [Theme, string][] = [
   ["system", "System"],
@@ -13,8 +13,8 @@ const THEMES: [Theme, string][] = [
   ["dark", "Dark"],
 ];
 
-interface MeProps extends CardProps {
-  talk: Talk;
+interface ProfileMenuProps extends CardProps {
+  session: ChatSession;
   me: string;
   isAway: boolean;
   /** Opens something else in the place of this. */
@@ -22,15 +22,15 @@ interface MeProps extends CardProps {
 }
 
 /** My own card, and how the page behaves on this device. */
-export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeProps) {
+export function ProfileMenu({ beside, onClose, command, session, me, isAway, open }: ProfileMenuProps) {
   const [nick, setNick] = useState(me);
-  const [theme, setTheme] = useState(own.theme);
-  const [hasSound, setSound] = useState(own.hasSound);
-  const [isTold, setTold] = useState(mayNotify());
-  useEffect(() => talk.act({ account: "load_account" }), [talk]);
-  const does = doer(onClose, command);
+  const [theme, setTheme] = useState(localSettings.theme);
+  const [hasSound, setSound] = useState(localSettings.hasSound);
+  const [isNotifying, setNotifying] = useState(mayNotify());
+  useEffect(() => session.act({ account: "load_account" }), [session]);
+  const runs = closeAndRun(onClose, command);
   return (
-    <Sheet name="Profile and settings" look="card" beside={beside} onClose={onClose}>
+    <Dialog name="Profile and settings" variant="card" beside={beside} onClose={onClose}>
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -51,28 +51,30 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
         {nick !== me && <button class="strong">Save nickname</button>}
       </form>
       <div class="menu">
-        <button onClick={does(isAway ? "/back" : "/away")}>
+        <button onClick={runs(isAway ? "/back" : "/away")}>
           {isAway ? "Set yourself as active" : "Set yourself as away"}
         </button>
         <button onClick={() => open({ what: "account" })}>My account</button>
-        {talk.affairs().is_owner && <button onClick={() => open("owner")}>Manage people and rooms</button>}
+        {session.accountState().is_owner && (
+          <button onClick={() => open("owner")}>Manage people and rooms</button>
+        )}
         <Switch
-          isOn={isTold}
+          isOn={isNotifying}
           isOff={!canNotify()}
           name="Notify me of mentions and direct messages"
-          turn={() => {
-            own.isQuiet = isTold;
-            if (isTold) setTold(false);
-            else void askToNotify().then(setTold);
+          toggle={() => {
+            localSettings.hasDisabledNotifications = isNotifying;
+            if (isNotifying) setNotifying(false);
+            else void askToNotify().then(setNotifying);
           }}
         />
         <Switch
           isOn={hasSound}
           name="Play a sound"
-          turn={() => {
-            own.hasSound = !hasSound;
+          toggle={() => {
+            localSettings.hasSound = !hasSound;
             setSound(!hasSound);
-            if (!hasSound) ring();
+            if (!hasSound) playSound();
           }}
         />
       </div>
@@ -85,7 +87,7 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
               name="theme"
               checked={theme === one}
               onChange={() => {
-                own.theme = one;
+                localSettings.theme = one;
                 setTheme(one);
               }}
             />
@@ -96,6 +98,6 @@ export function MeCard({ beside, onClose, command, talk, me, isAway, open }: MeP
       <div class="menu">
         <button onClick={() => open("keys")}>Keyboard shortcuts</button>
       </div>
-    </Sheet>
+    </Dialog>
   );
 }

@@ -1,31 +1,35 @@
 // What typed letters mean: all conversations, narrowed down as in the terminal.
 
 import type { ConversationSummary, DirectoryRoom } from "../../types";
-import { keyOf } from "../chat-session";
+import { conversationKey } from "../chat-session";
 
 /** One of the user's conversations, a room to join, someone to message, or the name for a new room. */
-export type Found =
+export type SearchResult =
   { entry: ConversationSummary } | { join: DirectoryRoom } | { person: string } | { create: string };
 
 /** What matches the typed text, best first. Among equal matches, mentions come first, then unread conversations, and
  *  rooms that the user hasn't joined come last. `@` asks for people only, `#` for rooms only. */
-export function find(typed: string, list: ConversationSummary[], directory: DirectoryRoom[]): Found[] {
+export function search(
+  typed: string,
+  list: ConversationSummary[],
+  directory: DirectoryRoom[],
+): SearchResult[] {
   const [, mark = "", name = ""] = /^([#@]?)(.*)$/su.exec(typed.trim()) ?? [];
-  const match = (found: Found, title: string, order: number) => ({
+  const match = (found: SearchResult, title: string, order: number) => ({
     found,
     title,
     order,
     fit: fit(title.toLowerCase(), name.toLowerCase()),
   });
-  const joined = new Set(list.map((entry) => keyOf(entry.id)));
+  const joined = new Set(list.map((entry) => conversationKey(entry.id)));
   const matches = [
     ...list
       .filter((entry) => mark !== ("room" in entry.id ? "@" : "#"))
       .map((entry) => match({ entry }, entry.name, entry.mentions ? 0 : entry.unread ? 1 : 2)),
     ...directory
-      .filter((room) => mark !== "@" && !joined.has(keyOf({ room: room.id })))
+      .filter((room) => mark !== "@" && !joined.has(conversationKey({ room: room.id })))
       .map((room) => match({ join: room }, room.name, 3)),
-  ].filter(({ fit }) => fit < NO);
+  ].filter(({ fit }) => fit < NO_MATCH);
   matches.sort((a, b) => a.fit - b.fit || a.order - b.order || a.title.localeCompare(b.title));
   const all = matches.slice(0, MATCHES_MAX).map(({ found }) => found);
   const isThere = matches[0]?.fit === 0;
@@ -36,7 +40,7 @@ export function find(typed: string, list: ConversationSummary[], directory: Dire
 
 /** The most matches that are offered. */
 const MATCHES_MAX = 200;
-const NO = 5;
+const NO_MATCH = 5;
 
 /** How well a name fits: 0 is whole, then how it begins, how a word in it begins, anywhere, the letters in order. */
 function fit(name: string, letters: string): number {
@@ -49,7 +53,7 @@ function fit(name: string, letters: string): number {
   let rest = name;
   for (const letter of letters.replace(/\s/g, "")) {
     const at = rest.indexOf(letter);
-    if (at < 0) return NO;
+    if (at < 0) return NO_MATCH;
     rest = rest.slice(at + letter.length);
   }
   return 4;

@@ -2,13 +2,13 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action, ConversationSummary } from "../../types";
-import { type Found, find } from "./quick-switcher-search";
-import { countOf } from "../util/unread-counts";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { type SearchResult, search } from "./quick-switcher-search";
+import { formatCount } from "../util/unread-counts";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   list: ConversationSummary[];
   act: (act: Action) => void;
   /** Opens the form for a new room of that name. */
@@ -18,15 +18,15 @@ interface Props {
 
 const idOf = (nth: number) => `found-${String(nth)}`;
 
-export function Jump({ talk, list, act, create, onClose }: Props) {
+export function QuickSwitcher({ session, list, act, create, onClose }: Props) {
   const [typed, setTyped] = useState("");
   const [at, setAt] = useState(0);
   const rows = useRef<HTMLUListElement>(null);
-  useEffect(() => talk.act({ account: "load_directory" }), [talk]);
-  const found = find(typed, list, talk.affairs().directory.rooms);
+  useEffect(() => session.act({ account: "load_directory" }), [session]);
+  const found = search(typed, list, session.accountState().directory.rooms);
   useLayoutEffect(() => rows.current?.children[at]?.scrollIntoView({ block: "nearest" }), [at]);
 
-  const take = (found: Found | undefined) => {
+  const take = (found: SearchResult | undefined) => {
     if (!found) onClose();
     else if ("entry" in found) act({ open: found.entry.id });
     else if ("create" in found) create(found.create);
@@ -44,7 +44,7 @@ export function Jump({ talk, list, act, create, onClose }: Props) {
     event.stopPropagation();
   };
   return (
-    <Sheet name="Jump to a conversation" look="jumper" onClose={onClose}>
+    <Dialog name="Jump to a conversation" variant="jumper" onClose={onClose}>
       <input
         type="text"
         role="combobox"
@@ -70,11 +70,11 @@ export function Jump({ talk, list, act, create, onClose }: Props) {
           </li>
         ))}
       </ul>
-    </Sheet>
+    </Dialog>
   );
 }
 
-function Row({ found }: { found: Found }) {
+function Row({ found }: { found: SearchResult }) {
   if ("join" in found)
     return (
       <>
@@ -98,17 +98,17 @@ function Row({ found }: { found: Found }) {
       </span>
     );
   const { entry } = found;
-  const { mentions: calls, unread } = entry;
+  const { mentions, unread } = entry;
   return (
     <>
       <span class="sign" aria-hidden="true">
         {"room" in entry.id ? "#" : "@"}
       </span>
       <bdi>{entry.name}</bdi>
-      {calls > 0 ? (
-        <b class="call">{countOf(calls)}</b>
+      {mentions > 0 ? (
+        <b class="call">{formatCount(mentions)}</b>
       ) : (
-        unread > 0 && <b class="quiet">{countOf(unread)}</b>
+        unread > 0 && <b class="quiet">{formatCount(unread)}</b>
       )}
     </>
   );

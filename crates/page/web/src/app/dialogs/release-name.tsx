@@ -2,25 +2,25 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { ConfirmButton } from "../components/confirm";
-import type { Talk } from "../chat-session";
+import type { ChatSession } from "../chat-session";
 
 interface Props {
-  talk: Talk;
+  session: ChatSession;
   account: string;
   nick: string;
   /** If this is given, the button waits for the result and shows an error itself. */
   onDone?: () => void;
 }
 
-export function ReleaseName({ talk, account, nick, onDone }: Props) {
+export function ReleaseName({ session, account, nick, onDone }: Props) {
   const [isSent, setSent] = useState(false);
-  const status = isSent && onDone ? talk.affairs().status : "idle";
+  const status = isSent && onDone ? session.accountState().status : "idle";
   useEffect(() => {
     if (status === "done") onDone?.();
   }, [status]);
   const release = () => {
     setSent(true);
-    talk.act({ account: { release_name: account } });
+    session.act({ account: { release_name: account } });
   };
   return (
     <>

@@ -1,23 +1,23 @@
 // The keys, for whoever asks.
 
-import { KEYS, labelOf } from "../input/shortcuts";
-import { Sheet } from "../components/dialog";
+import { SHORTCUTS, labelOf } from "../input/shortcuts";
+import { Dialog } from "../components/dialog";
 
-export function KeysSheet({ onClose }: { onClose: () => void }) {
+export function ShortcutsDialog({ onClose }: { onClose: () => void }) {
   return (
-    <Sheet name="Keyboard shortcuts" look="middle" onClose={onClose}>
+    <Dialog name="Keyboard shortcuts" variant="middle" onClose={onClose}>
       <h2>Keyboard shortcuts</h2>
       <dl>
-        {KEYS.map(([keys, does]) => (
+        {SHORTCUTS.map(([keys, description]) => (
           <div key={keys}>
             <dt>
               <kbd>{labelOf(keys)}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>
       <p>Type /help for a list of commands.</p>
-    </Sheet>
+    </Dialog>
   );
 }

@@ -4,12 +4,12 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ActiveConversation, Member } from "../../types";
 import { Confirm, ConfirmButton } from "../components/confirm";
-import { sinceOf } from "../layout/member-list";
-import { Face } from "../timeline/message-row";
+import { absenceOf } from "../layout/member-list";
+import { Avatar } from "../timeline/message-row";
 import { linkTo } from "../util/links";
 import { ReleaseName } from "./release-name";
-import { Sheet } from "../components/dialog";
-import type { Talk } from "../chat-session";
+import { Dialog } from "../components/dialog";
+import type { ChatSession } from "../chat-session";
 
 export interface CardProps {
   beside: DOMRect;
@@ -18,8 +18,8 @@ export interface CardProps {
   command: (text: string) => void;
 }
 
-interface PersonProps extends CardProps {
-  talk: Talk;
+interface UserCardProps extends CardProps {
+  session: ChatSession;
   account: string;
   nick: string;
   /** What is known of him if he is in the room. */
@@ -27,33 +27,33 @@ interface PersonProps extends CardProps {
   /** The ID of the room in which the card was opened. */
   room: string;
   /** My rank in this room; null: it is not known, so offer everything. */
-  rank: ActiveConversation["role"];
+  role: ActiveConversation["role"];
   now: number;
   write: () => void;
 }
 
 /** Closes the card and does what it was opened for. */
-export const doer = (close: () => void, command: (text: string) => void) => (text: string) => () => {
+export const closeAndRun = (close: () => void, command: (text: string) => void) => (text: string) => () => {
   close();
   command(text);
 };
 
 /** Somebody. */
-export function PersonCard(props: PersonProps) {
-  const { beside, onClose, command, talk, account, nick, person, room, rank, now, write } = props;
+export function UserCard(props: UserCardProps) {
+  const { beside, onClose, command, session, account, nick, person, room, role, now, write } = props;
   // Asks whether the cluster is mine.
-  useEffect(() => talk.act({ account: "load_account" }), [talk]);
-  const does = doer(onClose, command);
+  useEffect(() => session.act({ account: "load_account" }), [session]);
+  const runs = closeAndRun(onClose, command);
   const isGone = !person || (person.presence !== "online" && "offline" in person.presence);
   return (
-    <Sheet name={nick} look="card" beside={beside} onClose={onClose}>
+    <Dialog name={nick} variant="card" beside={beside} onClose={onClose}>
       <header>
-        <Face nick={nick} />
+        <Avatar nick={nick} />
         <div>
           <h2>
             <bdi>{nick}</bdi>
           </h2>
-          <p>{person ? <Whereabouts person={person} now={now} /> : "not in this room"}</p>
+          <p>{person ? <PresenceText person={person} now={now} /> : "not in this room"}</p>
         </div>
       </header>
       <div class="menu">
@@ -61,39 +61,39 @@ export function PersonCard(props: PersonProps) {
           Message <bdi>{nick}</bdi>
         </button>
         {person && (
-          <button onClick={does(`/ignore ${nick}`)}>
+          <button onClick={runs(`/ignore ${nick}`)}>
             Block <bdi>{nick}</bdi>
           </button>
         )}
       </div>
-      {rank !== "member" && person && person.role !== "founder" && (
-        <Moderation {...{ talk, room, person, does }} />
+      {role !== "member" && person && person.role !== "founder" && (
+        <Moderation {...{ session, room, person, runs }} />
       )}
-      {isGone && talk.affairs().is_owner && (
+      {isGone && session.accountState().is_owner && (
         <More name="Owner actions">
-          <ReleaseName talk={talk} account={account} nick={nick} onDone={onClose} />
+          <ReleaseName session={session} account={account} nick={nick} onDone={onClose} />
         </More>
       )}
-    </Sheet>
+    </Dialog>
   );
 }
 
-interface ModerationProps extends Pick<PersonProps, "talk" | "room"> {
+interface ModerationProps extends Pick<UserCardProps, "session" | "room"> {
   person: Member;
-  does: (text: string) => () => void;
+  runs: (text: string) => () => void;
 }
 
 /** What a moderator can do about a member of the room. */
-function Moderation({ talk, room, person: { account, nick, role }, does }: ModerationProps) {
-  useEffect(() => talk.act({ account: { load_read_only: { room, account } } }), [talk, room, account]);
-  const known = talk.affairs().read_only;
+function Moderation({ session, room, person: { account, nick, role }, runs }: ModerationProps) {
+  useEffect(() => session.act({ account: { load_read_only: { room, account } } }), [session, room, account]);
+  const known = session.accountState().read_only;
   return (
     <More name="Moderate">
-      <button onClick={does(role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
+      <button onClick={runs(role === "moderator" ? `/deop ${nick}` : `/op ${nick}`)}>
         {role === "moderator" ? "Remove moderator role" : "Make moderator"}
       </button>
       {known?.room === room && known.account === account && (
-        <button onClick={does(known.is_read_only ? `/unquiet ${nick}` : `/quiet ${nick}`)}>
+        <button onClick={runs(known.is_read_only ? `/unquiet ${nick}` : `/quiet ${nick}`)}>
           {known.is_read_only ? "Allow posting again" : "Make read-only"}
         </button>
       )}
@@ -101,21 +101,21 @@ function Moderation({ talk, room, person: { account, nick, role }, does }: Moder
       <ConfirmButton
         title={`Remove ${nick} from this room?`}
         action="Remove from room"
-        onConfirm={does(`/kick ${nick}`)}
+        onConfirm={runs(`/kick ${nick}`)}
       >
         They can rejoin a public room. To return to a private room, they need a new invitation.
       </ConfirmButton>
       <ConfirmButton
         title={`Ban ${nick} for a day?`}
         action="Ban for a day"
-        onConfirm={does(`/ban ${nick} 1d`)}
+        onConfirm={runs(`/ban ${nick} 1d`)}
       >
         They are removed from this room and can't rejoin for 24 hours.
       </ConfirmButton>
       <ConfirmButton
         title={`Ban ${nick} permanently?`}
         action="Ban permanently"
-        onConfirm={does(`/ban ${nick}`)}
+        onConfirm={runs(`/ban ${nick}`)}
       >
         They are removed from this room and can't rejoin unless a moderator lifts the ban with /unban.
       </ConfirmButton>
@@ -133,19 +133,19 @@ function More({ name, children }: { name: string; children: ComponentChildren })
   );
 }
 
-function Whereabouts({ person, now }: { person: Member; now: number }) {
-  const rank = person.role === "member" ? "" : `, ${person.role}`;
-  if (person.presence === "online") return <>online{rank}</>;
-  const since = sinceOf(person, now);
-  const why = "away" in person.presence ? person.presence.away.reason : "";
+function PresenceText({ person, now }: { person: Member; now: number }) {
+  const role = person.role === "member" ? "" : `, ${person.role}`;
+  if (person.presence === "online") return <>online{role}</>;
+  const since = absenceOf(person, now);
+  const reason = "away" in person.presence ? person.presence.away.reason : "";
   return (
     <>
       {"away" in person.presence ? "away" : "offline"}
       {since && ` for ${since}`}
-      {rank}
-      {why && (
+      {role}
+      {reason && (
         <>
-          : <bdi>{why}</bdi>
+          : <bdi>{reason}</bdi>
         </>
       )}
     </>
@@ -153,7 +153,7 @@ function Whereabouts({ person, now }: { person: Member; now: number }) {
 }
 
 interface RoomProps extends CardProps {
-  front: ActiveConversation;
+  conversation: ActiveConversation;
   /** How the room is, in the words of `/room`. */
   rules: string[];
   isMuted: boolean;
@@ -164,17 +164,17 @@ interface RoomProps extends CardProps {
 
 /** A conversation. */
 export function RoomCard(props: RoomProps) {
-  const { beside, onClose, command, front, rules, isMuted, mute, leave, invite } = props;
-  const [topic, setTopic] = useState(front.topic);
-  const does = doer(onClose, command);
-  const isRoom = "room" in front.id;
-  const isOp = isRoom && front.role !== "member";
+  const { beside, onClose, command, conversation, rules, isMuted, mute, leave, invite } = props;
+  const [topic, setTopic] = useState(conversation.topic);
+  const runs = closeAndRun(onClose, command);
+  const isRoom = "room" in conversation.id;
+  const isModerator = isRoom && conversation.role !== "member";
   return (
-    <Sheet name={`About ${front.name}`} look="card" beside={beside} onClose={onClose}>
+    <Dialog name={`About ${conversation.name}`} variant="card" beside={beside} onClose={onClose}>
       <h2>
-        <bdi>{front.name}</bdi>
+        <bdi>{conversation.name}</bdi>
       </h2>
-      {front.is_private && <p>This room is private. Only its members can read it.</p>}
+      {conversation.is_private && <p>This room is private. Only its members can read it.</p>}
       {isRoom && (
         <form
           onSubmit={(event) => {
@@ -192,16 +192,16 @@ export function RoomCard(props: RoomProps) {
               autocomplete="off"
             />
           </label>
-          {topic !== front.topic && <button class="strong">Save topic</button>}
+          {topic !== conversation.topic && <button class="strong">Save topic</button>}
         </form>
       )}
       <div class="menu">
-        {isRoom && <button onClick={does("/pins")}>Pinned messages</button>}
-        {isOp && <button onClick={invite}>Invite to this room</button>}
-        {isRoom && !isOp && !front.is_private && <CopyLink room={front.name} />}
+        {isRoom && <button onClick={runs("/pins")}>Pinned messages</button>}
+        {isModerator && <button onClick={invite}>Invite to this room</button>}
+        {isRoom && !isModerator && !conversation.is_private && <CopyLink room={conversation.name} />}
         <button onClick={mute}>{isMuted ? "Unmute" : "Mute"}</button>
-        {front.is_private ? (
-          <ConfirmButton title={`Leave ${front.name}?`} action="Leave room" onConfirm={leave}>
+        {conversation.is_private ? (
+          <ConfirmButton title={`Leave ${conversation.name}?`} action="Leave room" onConfirm={leave}>
             This room is private. You may need a new invitation to rejoin it or read its messages.
           </ConfirmButton>
         ) : (
@@ -210,42 +210,42 @@ export function RoomCard(props: RoomProps) {
           </button>
         )}
       </div>
-      {isOp && <Keeping {...{ front, rules, command, does }} />}
-    </Sheet>
+      {isModerator && <RoomSettings {...{ conversation, rules, command, runs }} />}
+    </Dialog>
   );
 }
 
-interface KeepingProps extends Pick<RoomProps, "front" | "rules" | "command"> {
-  does: (text: string) => () => void;
+interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "command"> {
+  runs: (text: string) => () => void;
 }
 
 /** Settings of the room, for its ops. */
-function Keeping({ front, rules, command, does }: KeepingProps) {
-  const [name, setName] = useState(front.name);
+function RoomSettings({ conversation, rules, command, runs }: RoomSettingsProps) {
+  const [name, setName] = useState(conversation.name);
   // The servers tell the settings at most once a second. Until then a switch stays as it was turned.
-  const [turned, setTurned] = useState<string[]>([]);
-  useEffect(() => setTurned([]), [rules.join()]);
+  const [toggled, setToggled] = useState<string[]>([]);
+  useEffect(() => setToggled([]), [rules.join()]);
   const [isOpening, setOpening] = useState(false);
-  const isOn = (rule: string) => rules.includes(rule) !== turned.includes(rule);
-  const turn = (rule: string, to: string) => {
-    setTurned(turned.includes(rule) ? turned.filter((one) => one !== rule) : [...turned, rule]);
+  const isOn = (rule: string) => rules.includes(rule) !== toggled.includes(rule);
+  const toggle = (rule: string, to: string) => {
+    setToggled(toggled.includes(rule) ? toggled.filter((one) => one !== rule) : [...toggled, rule]);
     command(`/room ${to}`);
   };
   const rule = (title: string, on: string, off: string) => (
-    <Switch name={title} isOn={isOn(on)} turn={() => turn(on, isOn(on) ? off : on)} />
+    <Switch name={title} isOn={isOn(on)} toggle={() => toggle(on, isOn(on) ? off : on)} />
   );
   return (
     <More name="Room settings">
       <Switch
         name="Private room"
         isOn={isOn("invited")}
-        turn={() => (isOn("invited") ? setOpening(true) : turn("invited", "invited"))}
+        toggle={() => (isOn("invited") ? setOpening(true) : toggle("invited", "invited"))}
       />
       {isOpening && (
         <Confirm
-          title={`Make ${front.name} public?`}
+          title={`Make ${conversation.name} public?`}
           action="Make public"
-          onConfirm={() => turn("invited", "open")}
+          onConfirm={() => toggle("invited", "open")}
           onClose={() => setOpening(false)}
         >
           Everyone in this chat will be able to read it, including all earlier messages.
@@ -256,20 +256,20 @@ function Keeping({ front, rules, command, does }: KeepingProps) {
       <form
         onSubmit={(event) => {
           event.preventDefault();
-          does(`/rename ${name.trim()}`)();
+          runs(`/rename ${name.trim()}`)();
         }}
       >
         <label>
           <small>Room name</small>
           <input value={name} onInput={(event) => setName(event.currentTarget.value)} autocomplete="off" />
         </label>
-        {name.trim() && name !== front.name && <button class="strong">Rename room</button>}
+        {name.trim() && name !== conversation.name && <button class="strong">Rename room</button>}
       </form>
-      {front.role !== "moderator" && (
+      {conversation.role !== "moderator" && (
         <ConfirmButton
-          title={`Delete ${front.name}?`}
+          title={`Delete ${conversation.name}?`}
           action="Delete room"
-          onConfirm={does(`/delete ${front.name}`)}
+          onConfirm={runs(`/delete ${conversation.name}`)}
         >
           The room and all its messages are deleted for everyone. This can't be undone.
         </ConfirmButton>
@@ -293,15 +293,15 @@ export function Switch({
   name,
   isOn,
   isOff = false,
-  turn,
+  toggle,
 }: {
   name: string;
   isOn: boolean;
   isOff?: boolean;
-  turn: () => void;
+  toggle: () => void;
 }) {
   return (
-    <button type="button" role="switch" aria-checked={isOn} disabled={isOff} onClick={turn}>
+    <button type="button" role="switch" aria-checked={isOn} disabled={isOff} onClick={toggle}>
       {name}
       <i aria-hidden="true" />
     </button>

@@ -3,7 +3,7 @@
 import { useState } from "preact/hooks";
 
 /** `keys`: all rows in their order; `first`: where one enters the list. */
-export function useRover(keys: string[], first: string | undefined) {
+export function useRovingFocus(keys: string[], first: string | undefined) {
   const [last, setLast] = useState("");
   const stop = keys.includes(last) ? last : (first ?? keys[0]);
   const onKeyDown = (event: KeyboardEvent) => {

@@ -9,21 +9,21 @@ export const shortcutKey = () => (isMac() ? "Control" : "Alt");
 export const labelOf = (keys: string) =>
   isMac() ? keys.replace("Ctrl", "⌘").replace("Alt ↑", "⌥ ↑").replace("Alt", "⌃") : keys;
 
-export type Turn = "page_up" | "page_down" | "row_up" | "row_down" | "oldest";
+export type ScrollStep = "page_up" | "page_down" | "row_up" | "row_down" | "oldest";
 
-export type Do =
+export type Shortcut =
   | "jump"
-  | "next_with_news"
-  | "first_new"
+  | "next_unread"
+  | "first_unread"
   | "newest"
   | { nth: number }
   | { by: -1 | 1 }
-  | { turn: Turn }
+  | { scroll: ScrollStep }
   /** The letter is meant for the box. */
   | "write";
 
 /** Where a key was pressed. */
-export interface Place {
+export interface KeyContext {
   /** Whether it would change a text there. */
   isText: boolean;
   /** Whether nothing stands in the box. */
@@ -31,7 +31,7 @@ export interface Place {
 }
 
 /** All keys, for the help. */
-export const KEYS: [string, string][] = [
+export const SHORTCUTS: [string, string][] = [
   ["Ctrl K", "Jump to a conversation, or join a room"],
   ["Alt A", "Next unread conversation"],
   ["Alt U", "First unread message"],
@@ -47,21 +47,21 @@ export const KEYS: [string, string][] = [
 ];
 
 /** The commands that ask for them. */
-export const KEYS_HELP = ["/help keys", "/keys"];
+export const SHORTCUTS_COMMANDS = ["/help keys", "/keys"];
 
 /** The letter or digit of a key, also on keyboards with other letters, and where Alt makes other signs. */
 function letterOf({ key, code }: KeyboardEvent): string {
   return /^[a-z0-9]$/i.test(key) ? key.toLowerCase() : code.replace(/^(Key|Digit)/, "").toLowerCase();
 }
 
-function shortcutOf(event: KeyboardEvent): Do | null {
+function shortcutOf(event: KeyboardEvent): Shortcut | null {
   const letter = letterOf(event);
-  if (letter === "a") return "next_with_news";
-  if (letter === "u") return "first_new";
+  if (letter === "a") return "next_unread";
+  if (letter === "u") return "first_unread";
   return /^[1-9]$/.test(letter) ? { nth: Number(letter) } : null;
 }
 
-export function doOf(event: KeyboardEvent, { isText, isEmpty }: Place): Do | null {
+export function shortcutFor(event: KeyboardEvent, { isText, isEmpty }: KeyContext): Shortcut | null {
   const { key, altKey, shiftKey } = event;
   if (event.ctrlKey || event.metaKey) {
     if (altKey || shiftKey) return null;
@@ -79,11 +79,11 @@ export function doOf(event: KeyboardEvent, { isText, isEmpty }: Place): Do | nul
     if (!isTyping) return shortcutOf(event);
   }
   if (key === "Escape") return "newest";
-  if (key === "PageUp" || key === "PageDown") return { turn: key === "PageUp" ? "page_up" : "page_down" };
+  if (key === "PageUp" || key === "PageDown") return { scroll: key === "PageUp" ? "page_up" : "page_down" };
   if (isEmpty || !isText) {
     if (shiftKey && (key === "ArrowUp" || key === "ArrowDown"))
-      return { turn: key === "ArrowUp" ? "row_up" : "row_down" };
-    if (key === "Home") return { turn: "oldest" };
+      return { scroll: key === "ArrowUp" ? "row_up" : "row_down" };
+    if (key === "Home") return { scroll: "oldest" };
     if (key === "End") return "newest";
   }
   return !isText && key.length === 1 && key !== " " ? "write" : null;

@@ -2,21 +2,27 @@
 
 import type { ConnectionState } from "../../types";
 import { askToNotify } from "../notifications";
-import { own } from "../local-settings";
-import { lasting } from "../util/time-format";
+import { localSettings } from "../local-settings";
+import { formatDuration } from "../util/time-format";
 
 /** How long there is no server before a person is told. A fail-over mostly takes less. */
-const PATIENCE_MS = 2000;
+const BANNER_DELAY_MS = 2000;
 
-export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinceMs: number }) {
-  if (standing === "connected") return null;
-  if ("closed" in standing) {
+export function ConnectionBanner({
+  connectionState,
+  sinceMs,
+}: {
+  connectionState: ConnectionState;
+  sinceMs: number;
+}) {
+  if (connectionState === "connected") return null;
+  if ("closed" in connectionState) {
     return (
       <div class="notice" role="alert">
         <p>
-          {standing.closed ? (
+          {connectionState.closed ? (
             <>
-              Disconnected: <bdi>{standing.closed}</bdi>
+              Disconnected: <bdi>{connectionState.closed}</bdi>
             </>
           ) : (
             "You disconnected."
@@ -28,19 +34,19 @@ export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinc
       </div>
     );
   }
-  const { errors: why } = standing.connecting;
-  if (sinceMs < PATIENCE_MS) return null;
+  const { errors: reason } = connectionState.connecting;
+  if (sinceMs < BANNER_DELAY_MS) return null;
   return (
     <div class="notice warm" role="status">
       <div>
         {/* The seconds are not read out each time. */}
         <p>
-          Reconnecting… No server has responded for <span aria-live="off">{lasting(sinceMs)}</span>. Your
-          messages will be sent once you are connected.
+          Reconnecting… No server has responded for <span aria-live="off">{formatDuration(sinceMs)}</span>.
+          Your messages will be sent once you are connected.
         </p>
-        {why.map((why) => (
-          <small key={why}>
-            <bdi>{why}</bdi>
+        {reason.map((reason) => (
+          <small key={reason}>
+            <bdi>{reason}</bdi>
           </small>
         ))}
       </div>
@@ -49,7 +55,7 @@ export function Trouble({ standing, sinceMs }: { standing: ConnectionState; sinc
 }
 
 /** Shown after the first call, when it is clear what it is about. */
-export function Offer({ onDone }: { onDone: () => void }) {
+export function NotificationBanner({ onDone }: { onDone: () => void }) {
   return (
     <div class="notice" role="status">
       <p>Do you want notifications for mentions and direct messages?</p>
@@ -59,7 +65,7 @@ export function Offer({ onDone }: { onDone: () => void }) {
       <button
         class="quiet"
         onClick={() => {
-          own.isAsked = true;
+          localSettings.wasAskedToNotify = true;
           onDone();
         }}
       >

@@ -2,50 +2,58 @@
 
 import type { ActiveConversation, ConversationSummary } from "../../types";
 import { Icon } from "../components/icon";
-import { Closed } from "./sidebar";
-import { allCalls, countOf } from "../util/unread-counts";
+import { PrivateIcon } from "./sidebar";
+import { totalMentions, formatCount } from "../util/unread-counts";
 
 interface Props {
-  front: ActiveConversation;
+  conversation: ActiveConversation;
   isMuted: boolean;
   list: ConversationSummary[];
-  openList: () => void;
-  openCrowd: () => void;
+  openSidebar: () => void;
+  openMembers: () => void;
   openRoom: (beside: Element) => void;
   pins: () => void;
 }
 
-export function Head({ front, isMuted, list, openList, openCrowd, openRoom, pins }: Props) {
-  const isRoom = "room" in front.id;
+export function ConversationHeader({
+  conversation,
+  isMuted,
+  list,
+  openSidebar,
+  openMembers,
+  openRoom,
+  pins,
+}: Props) {
+  const isRoom = "room" in conversation.id;
   return (
     <header class="head">
-      <ListButton list={list} onClick={openList} />
+      <SidebarButton list={list} onClick={openSidebar} />
       <h1>
-        <bdi>{front.name}</bdi>
+        <bdi>{conversation.name}</bdi>
       </h1>
-      {front.is_private && <Closed />}
+      {conversation.is_private && <PrivateIcon />}
       {isMuted && <small>muted</small>}
-      <p title={front.topic}>
-        <bdi>{front.topic}</bdi>
+      <p title={conversation.topic}>
+        <bdi>{conversation.topic}</bdi>
       </p>
-      {front.pins > 0 && (
+      {conversation.pins > 0 && (
         <button class="link pins" onClick={pins}>
-          {front.pins} {front.pins === 1 ? "pin" : "pins"}
+          {conversation.pins} {conversation.pins === 1 ? "pin" : "pins"}
         </button>
       )}
       {isRoom && (
         <button
           class="link to-crowd"
-          onClick={openCrowd}
-          aria-label={`Members, ${String(front.members.online)} online`}
+          onClick={openMembers}
+          aria-label={`Members, ${String(conversation.members.online)} online`}
         >
-          {front.members.online} online
+          {conversation.members.online} online
         </button>
       )}
       <button
         class="quiet"
         onClick={(event) => openRoom(event.currentTarget)}
-        aria-label={`About ${front.name}`}
+        aria-label={`About ${conversation.name}`}
         aria-haspopup="dialog"
       >
         ⋯
@@ -55,17 +63,17 @@ export function Head({ front, isMuted, list, openList, openCrowd, openRoom, pins
 }
 
 /** Opens the sidebar on a phone. Its badge counts mentions, or else shows a dot for anything new. */
-function ListButton({ list, onClick }: { list: ConversationSummary[]; onClick: () => void }) {
-  const mentions = allCalls(list);
+function SidebarButton({ list, onClick }: { list: ConversationSummary[]; onClick: () => void }) {
+  const mentions = totalMentions(list);
   const news = [
-    mentions > 0 && `${countOf(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
+    mentions > 0 && `${formatCount(mentions)} ${mentions === 1 ? "mention" : "mentions"}`,
     list.some((entry) => entry.unread > 0) && "unread messages",
     list.some((entry) => entry.is_new) && "a new room",
   ].find(Boolean);
   return (
     <button class="to-list" onClick={onClick} aria-label={`Conversations${news ? `, ${news}` : ""}`}>
       <Icon name="menu" />
-      {mentions > 0 ? <b class="call">{countOf(mentions)}</b> : news && <i class="dot" />}
+      {mentions > 0 ? <b class="call">{formatCount(mentions)}</b> : news && <i class="dot" />}
     </button>
   );
 }

@@ -3,15 +3,15 @@
 import type { ConversationId, ConversationSummary, Snapshot } from "../../types";
 import { Icon } from "../components/icon";
 import { labelOf } from "../input/shortcuts";
-import { Face } from "../timeline/message-row";
-import { Mark } from "../components/cluster-logo";
-import { countOf } from "../util/unread-counts";
-import { useRover } from "../input/roving-focus";
-import { keyOf } from "../chat-session";
+import { Avatar } from "../timeline/message-row";
+import { ClusterLogo } from "../components/cluster-logo";
+import { formatCount } from "../util/unread-counts";
+import { useRovingFocus } from "../input/roving-focus";
+import { conversationKey } from "../chat-session";
 
 interface Props {
-  screen: Snapshot;
-  go: (conv: ConversationId) => void;
+  snapshot: Snapshot;
+  go: (conversationId: ConversationId) => void;
   jump: () => void;
   browse: () => void;
   invite: () => void;
@@ -21,13 +21,13 @@ interface Props {
   me: (beside: Element) => void;
 }
 
-export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
-  const { conversations: list, servers, chat } = screen;
+export function Sidebar({ snapshot, go, jump, browse, invite, rename, me }: Props) {
+  const { conversations: list, servers, chat } = snapshot;
   const name = <b dir="auto">{chat.name ?? "chatty"}</b>;
-  const front = list.find((entry) => entry.is_active);
-  const rover = useRover(
-    list.map((entry) => keyOf(entry.id)),
-    front && keyOf(front.id),
+  const conversation = list.find((entry) => entry.is_active);
+  const roving = useRovingFocus(
+    list.map((entry) => conversationKey(entry.id)),
+    conversation && conversationKey(conversation.id),
   );
   const mine = servers.find((server) => server.is_current);
   const part = (kind: "room" | "person", heading: string, action: string, onAction: () => void) => (
@@ -37,8 +37,8 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
         {list.map(
           (entry, at) =>
             kind in entry.id && (
-              <li key={keyOf(entry.id)}>
-                <Row entry={entry} nth={at + 1} go={go} row={rover.row(keyOf(entry.id))} />
+              <li key={conversationKey(entry.id)}>
+                <Row entry={entry} nth={at + 1} go={go} row={roving.row(conversationKey(entry.id))} />
               </li>
             ),
         )}
@@ -52,7 +52,7 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
   return (
     <nav class="list" aria-label="Conversations">
       <header>
-        <Mark servers={servers} />
+        <ClusterLogo servers={servers} />
         {chat.is_owner ? (
           <button onClick={rename} aria-haspopup="dialog" title="Rename the chat">
             {name}
@@ -67,13 +67,13 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
       <button class="jump" onClick={jump}>
         Jump to… <kbd>{labelOf("Ctrl K")}</kbd>
       </button>
-      <div class="rooms" onKeyDown={rover.onKeyDown}>
+      <div class="rooms" onKeyDown={roving.onKeyDown}>
         {part("room", "Rooms", "Browse or create", browse)}
         {part("person", "Direct messages", "Invite people", invite)}
       </div>
       <button class="me" onClick={(event) => me(event.currentTarget)} aria-haspopup="dialog">
-        <Face nick={screen.me} />
-        <bdi>{screen.me}</bdi>
+        <Avatar nick={snapshot.me} />
+        <bdi>{snapshot.me}</bdi>
         <span class="unseen"> profile and settings</span>
       </button>
     </nav>
@@ -83,13 +83,13 @@ export function List({ screen, go, jump, browse, invite, rename, me }: Props) {
 interface RowProps {
   entry: ConversationSummary;
   nth: number;
-  go: (conv: ConversationId) => void;
+  go: (conversationId: ConversationId) => void;
   row: Record<string, unknown>;
 }
 
 function Row({ entry, nth, go, row }: RowProps) {
-  const { mentions: calls, unread } = entry;
-  const kind = calls || unread || entry.is_new ? "news" : entry.is_muted ? "muted" : "";
+  const { mentions, unread } = entry;
+  const kind = mentions || unread || entry.is_new ? "news" : entry.is_muted ? "muted" : "";
   return (
     <button
       class={kind}
@@ -103,15 +103,15 @@ function Row({ entry, nth, go, row }: RowProps) {
         </kbd>
       )}
       <bdi>{entry.name}</bdi>
-      {entry.is_private && <Closed />}
+      {entry.is_private && <PrivateIcon />}
       {entry.has_draft && !entry.is_active && (
         <span class="draft" title="Draft">
           <span aria-hidden="true">…</span>
           <span class="unseen">draft</span>
         </span>
       )}
-      {calls > 0 ? (
-        <Count lines={calls} what={calls === 1 ? "mention" : "mentions"} kind="call" />
+      {mentions > 0 ? (
+        <Count lines={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="call" />
       ) : unread > 0 ? (
         <Count lines={unread} what="unread" kind="quiet" />
       ) : (
@@ -124,14 +124,14 @@ function Row({ entry, nth, go, row }: RowProps) {
 function Count({ lines, what, kind }: { lines: number; what: string; kind: string }) {
   return (
     <b class={kind}>
-      {countOf(lines)}
+      {formatCount(lines)}
       <span class="unseen"> {what}</span>
     </b>
   );
 }
 
 /** The sign of a room for those who are let in. */
-export function Closed() {
+export function PrivateIcon() {
   return (
     <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="private">
       <title>private</title>

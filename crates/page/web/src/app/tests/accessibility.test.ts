@@ -3,7 +3,7 @@
 import axe from "axe-core";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { box, drawn, heading, hear, log, PHONE, site } from "./helpers";
+import { composer, rendered, heading, receive, timeline, PHONE, site } from "./helpers";
 
 const chatty = await site();
 
@@ -11,7 +11,7 @@ const chatty = await site();
 const COLOURS = ["color-contrast", "link-in-text-block"];
 
 /** What axe finds, by all of its rules or by some. */
-const faults = (page: Page, rules?: string[]) =>
+const axeViolations = (page: Page, rules?: string[]) =>
   page.evaluate(async (rules) => {
     // Elements that appear late are there, too.
     for (const animation of document.getAnimations()) animation.finish();
@@ -26,7 +26,7 @@ test("keys lead to every conversation", async () => {
   const page = await chatty.open();
   const after = async (...keys: string[]) => {
     for (const key of keys) await page.keyboard.press(key);
-    await drawn(page);
+    await rendered(page);
     return heading(page);
   };
   expect(await after("Alt+2")).toBe("engine-room");
@@ -35,25 +35,25 @@ test("keys lead to every conversation", async () => {
   expect(await after("Control+k", "g", "Enter")).toBe("galley");
   expect(await after("Control+k", "t", "e", "a", "Enter")).toBe("tea-time");
   await page.keyboard.type("hi");
-  expect(await box(page).inputValue()).toBe("hi");
+  expect(await composer(page).inputValue()).toBe("hi");
 });
 
 test("lines are read out that come, and not all those of a conversation that opens", async () => {
   const page = await chatty.open();
-  await log(page).evaluate((log) => {
+  await timeline(page).evaluate((timeline) => {
     let heard = 0;
     const listen = (changes: MutationRecord[]) => {
-      if (log.ariaLive !== "polite") return;
+      if (timeline.ariaLive !== "polite") return;
       for (const { addedNodes } of changes) heard += addedNodes.length;
-      log.dataset.heard = String(heard);
+      timeline.dataset.heard = String(heard);
     };
-    new MutationObserver(listen).observe(log, { childList: true });
+    new MutationObserver(listen).observe(timeline, { childList: true });
   });
   await page.getByRole("button", { name: /^watch-plan/ }).click();
-  await drawn(page);
-  await hear(page, "soup!", { room: "room-watch-plan" });
-  await drawn(page);
-  expect(await log(page).getAttribute("data-heard")).toBe("1");
+  await rendered(page);
+  await receive(page, "soup!", { room: "room-watch-plan" });
+  await rendered(page);
+  expect(await timeline(page).getAttribute("data-heard")).toBe("1");
 });
 
 test("the list is one stop of the Tab key, and the arrows walk in it", async () => {
@@ -64,8 +64,8 @@ test("the list is one stop of the Tab key, and the arrows walk in it", async () 
   await page.keyboard.press("ArrowDown");
   await page.keyboard.press("ArrowDown");
   expect(await focused()).toContain("watch-plan");
-  await hear(page, "soup!");
-  await drawn(page);
+  await receive(page, "soup!");
+  await rendered(page);
   expect(await focused()).toContain("watch-plan");
   for (const next of ["Browse or create", "Invite people", "bbosun profile and settings"]) {
     await page.keyboard.press("Tab");
@@ -95,24 +95,24 @@ test("colours follow the system, or the switch, which is kept", async () => {
 
 test("a phone that is held sideways does not zoom into the box", async () => {
   const page = await chatty.open("/", { ...PHONE, viewport: { width: 750, height: 340 } });
-  expect(await box(page).evaluate((box) => getComputedStyle(box).fontSize)).toBe("16px");
+  expect(await composer(page).evaluate((composer) => getComputedStyle(composer).fontSize)).toBe("16px");
 });
 
 test("all that unfolds in a card at the foot of the page can be clicked", async () => {
   const page = await chatty.open("/?scene=owner", { viewport: { width: 1280, height: 600 } });
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByText("Moderate").click();
-  await drawn(page);
+  await rendered(page);
   const last = await page.getByRole("button", { name: "Ban permanently" }).boundingBox();
   expect((last?.y ?? 600) + (last?.height ?? 0)).toBeLessThan(600);
 });
 
 test("whoever zooms in four times still reaches rooms and names, and reads long ones", async () => {
   const page = await chatty.open("/", { viewport: { width: 320, height: 200 } });
-  await page.evaluate(() => window.ship.hear("M".repeat(32), "soup?"));
-  await drawn(page);
-  expect(await log(page).evaluate((log) => log.scrollWidth - log.clientWidth)).toBe(0);
-  await box(page).fill("/");
+  await page.evaluate(() => window.fake.receive("M".repeat(32), "soup?"));
+  await rendered(page);
+  expect(await timeline(page).evaluate((timeline) => timeline.scrollWidth - timeline.clientWidth)).toBe(0);
+  await composer(page).fill("/");
   expect((await page.locator(".offer").boundingBox())?.y).toBeGreaterThan(0);
   await page.getByRole("button", { name: /^Conversations/ }).click();
   expect((await page.locator("dialog .rooms").boundingBox())?.height).toBeGreaterThan(100);
@@ -132,7 +132,7 @@ test("on a phone the list is behind a button with the count of calls", async () 
   const page = await chatty.open("/", PHONE);
   await page.getByRole("button", { name: "Conversations, 3 mentions" }).tap();
   await page.getByRole("button", { name: /^watch-plan, 2 mentions|^watch-plan/ }).tap();
-  await drawn(page);
+  await rendered(page);
   expect(await heading(page)).toBe("watch-plan");
   expect(await page.locator("dialog").count()).toBe(0);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(375);
@@ -164,8 +164,8 @@ test.each([
         .click();
   }
   await page.evaluate(axe.source);
-  expect(await faults(page)).toEqual([]);
+  expect(await axeViolations(page)).toEqual([]);
   await page.emulateMedia({ colorScheme: "dark" });
   await page.locator("[data-theme=dark]").waitFor({ state: "attached" });
-  expect(await faults(page, COLOURS)).toEqual([]);
+  expect(await axeViolations(page, COLOURS)).toEqual([]);
 });

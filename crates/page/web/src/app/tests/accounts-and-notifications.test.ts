@@ -1,12 +1,12 @@
 // Who one is, what one may do, whom one writes to, and what one is called.
 
 import { expect, test } from "vitest";
-import { acts, box, drawn, heading, hear, site } from "./helpers";
+import { sentActions, composer, rendered, heading, receive, site } from "./helpers";
 
 declare global {
   interface Window {
     /** Notifications that were shown. */
-    told: { title: string; body: string; onclick: () => void }[];
+    notified: { title: string; body: string; onclick: () => void }[];
     /** Notes that wait until the page may sound. */
     notes: number;
   }
@@ -28,30 +28,32 @@ test("a password is no text, and what is wrong with it is told where it is typed
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "My account" }).click();
   const password = page.getByLabel(/^New password/);
-  for (const [typed, told] of [
+  for (const [typed, notified] of [
     ["short", "a password must have at least 8 characters"],
     ["correct horse", "You are registered as bosun"],
   ] as const) {
     await password.fill(typed);
     await page.keyboard.press("Enter");
-    await page.getByText(told).waitFor();
+    await page.getByText(notified).waitFor();
   }
-  expect((await acts(page)).filter((act) => typeof act === "object" && "set_draft" in act)).toEqual([]);
+  expect((await sentActions(page)).filter((act) => typeof act === "object" && "set_draft" in act)).toEqual(
+    [],
+  );
 });
 
 test("a password that is begun in the box goes on where nobody sees it", async () => {
   const page = await chatty.open();
-  await box(page).pressSequentially("/login ann correct horse");
+  await composer(page).pressSequentially("/login ann correct horse");
   expect(await page.getByLabel("Password").inputValue()).toBe("correct horse");
   expect(await page.getByLabel("Account nickname").inputValue()).toBe("ann");
-  expect(JSON.stringify(await acts(page))).not.toContain("horse");
+  expect(JSON.stringify(await sentActions(page))).not.toContain("horse");
 });
 
 test("another password that is begun in the box goes on there, too", async () => {
   const page = await chatty.open();
-  await box(page).pressSequentially("/password old horse");
+  await composer(page).pressSequentially("/password old horse");
   expect(await page.getByLabel("Current password").inputValue()).toBe("old horse");
-  expect(JSON.stringify(await acts(page))).not.toContain("horse");
+  expect(JSON.stringify(await sentActions(page))).not.toContain("horse");
 });
 
 test("whoever opens a room hears before that its old lines are open then, too", async () => {
@@ -61,9 +63,9 @@ test("whoever opens a room hears before that its old lines are open then, too", 
   await page.getByText("Room settings").click();
   await page.getByRole("switch", { name: "Private room" }).click();
   await page.getByText("including all earlier messages").waitFor();
-  expect(await acts(page)).not.toContainEqual({ run_command: "/room open" });
+  expect(await sentActions(page)).not.toContainEqual({ run_command: "/room open" });
   await page.getByRole("button", { name: "Make public" }).click();
-  expect(await acts(page)).toContainEqual({ run_command: "/room open" });
+  expect(await sentActions(page)).toContainEqual({ run_command: "/room open" });
 });
 
 test("the owner frees the name of somebody who is gone", async () => {
@@ -73,7 +75,7 @@ test("the owner frees the name of somebody who is gone", async () => {
   await page.getByRole("button", { name: "Release name…" }).click();
   await page.getByRole("button", { name: "Release name", exact: true }).click();
   await page.locator("dialog").waitFor({ state: "detached" });
-  expect(await acts(page)).toContainEqual({ account: { release_name: "account-mate" } });
+  expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-mate" } });
 });
 
 test("among all people, too, the owner frees the names of guests who are away, and no others", async () => {
@@ -86,7 +88,7 @@ test("among all people, too, the owner frees the names of guests who are away, a
   await page.locator("dialog summary", { hasText: "skipper" }).click();
   await free("skipper").click();
   await page.getByRole("button", { name: "Release name", exact: true }).click();
-  expect(await acts(page)).toContainEqual({ account: { release_name: "account-skipper" } });
+  expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
 test("a private group is made of those who are clicked and those who are typed", async () => {
@@ -96,61 +98,61 @@ test("a private group is made of those who are clicked and those who are typed",
   await page.locator("dialog").getByRole("button", { name: "cook" }).click();
   await page.getByLabel("Add others by nickname").fill("ann, @bob");
   await page.keyboard.press("Enter");
-  expect(await acts(page)).toContainEqual({ run_command: "/group cook ann @bob" });
+  expect(await sentActions(page)).toContainEqual({ run_command: "/group cook ann @bob" });
 });
 
 test("one writes to whom one clicked, whoever has his name by then", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByRole("button", { name: "Message mate" }).click();
-  await drawn(page);
-  expect(await acts(page)).toContainEqual({ open: { person: "account-mate" } });
+  await rendered(page);
+  expect(await sentActions(page)).toContainEqual({ open: { person: "account-mate" } });
   expect(await heading(page)).toBe("mate");
 });
 
 test("one reads one's newest name before any server tells it", async () => {
   const page = await chatty.open();
-  await box(page).fill("/nick mate");
+  await composer(page).fill("/nick mate");
   await page.keyboard.press("Enter");
   const mate = page.locator(".list .me bdi", { hasText: /^mate$/ });
   await mate.waitFor();
   await page.evaluate(() => {
-    window.ship.me = "";
-    window.ship.changed();
+    window.fake.me = "";
+    window.fake.changed();
   });
-  await drawn(page);
+  await rendered(page);
   expect(await mate.count()).toBe(1);
 });
 
 test("title and icon tell how many lines call", async () => {
   const page = await chatty.open();
   expect(await page.title()).toBe("(3) deck · chatty");
-  await hear(page, "bosun?", { person: "account-cook" });
-  await drawn(page);
+  await receive(page, "bosun?", { person: "account-cook" });
+  await rendered(page);
   expect(await page.title()).toBe("(4) deck · chatty");
   expect(await page.locator("link[rel=icon]").getAttribute("href")).toBe("/icon-calls.svg");
 });
 
 test("whoever looks elsewhere is notified once he allowed it, and a click leads there", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
-  const told = () => page.evaluate(() => window.told.map(({ title, body }) => `${title}: ${body}`));
+  const notified = () => page.evaluate(() => window.notified.map(({ title, body }) => `${title}: ${body}`));
   await page.evaluate(() => {
-    window.told = [];
+    window.notified = [];
     const { permission } = Notification;
     const Stub = function (title: string, { body = "" }: NotificationOptions) {
       const one = { title, body, onclick: () => undefined, close: () => undefined };
-      window.told.push(one);
+      window.notified.push(one);
       return one;
     };
     window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
   });
-  await hear(page, "bosun, soup!", { room: "room-galley" });
-  expect(await told()).toEqual([]);
+  await receive(page, "bosun, soup!", { room: "room-galley" });
+  expect(await notified()).toEqual([]);
   await page.evaluate(() => (document.hasFocus = () => false));
-  await hear(page, "bosun, soup!!", { room: "room-galley" });
-  expect(await told()).toEqual(["cook in galley: bosun, soup!!"]);
-  await page.evaluate(() => window.told[0]?.onclick());
-  await drawn(page);
+  await receive(page, "bosun, soup!!", { room: "room-galley" });
+  expect(await notified()).toEqual(["cook in galley: bosun, soup!!"]);
+  await page.evaluate(() => window.notified[0]?.onclick());
+  await rendered(page);
   expect(await heading(page)).toBe("galley");
 });
 
@@ -166,7 +168,7 @@ test("a second call is heard, too, where the first one still stands", async () =
         };
         window.Notification = Object.assign(Stub, { permission }) as unknown as typeof Notification;
         document.hasFocus = () => false;
-        window.ship.hear("cook", "soup?", { person: "account-cook" });
+        window.fake.receive("cook", "soup?", { person: "account-cook" });
       }),
   );
   expect(called).toMatchObject({ tag: "@account-cook", renotify: true });
@@ -185,7 +187,7 @@ test("where only the worker notifies, a call leads to whoever called by his acco
         const worker = { showNotification: (_: string, { data }: NotificationOptions) => tell(data) };
         Object.defineProperty(navigator, "serviceWorker", { value: { ready: Promise.resolve(worker) } });
         document.hasFocus = () => false;
-        window.ship.hear("cook", "soup?", { person: "account-cook" });
+        window.fake.receive("cook", "soup?", { person: "account-cook" });
       }),
   );
   const link = `${chatty.address}/#person/account-cook`;

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Action } from "../../types";
-import { acts, site } from "./helpers";
+import { sentActions, site } from "./helpers";
 
 const chatty = await site();
 
@@ -27,10 +27,10 @@ test.each<[string, string, Action]>([
   await ask.click();
   // Cancel has the focus.
   await page.keyboard.press("Enter");
-  expect(await acts(page)).not.toContainEqual(action);
+  expect(await sentActions(page)).not.toContainEqual(action);
   await ask.click();
   await page.getByRole("alertdialog").getByRole("button", { name }).click();
-  expect(await acts(page)).toContainEqual(action);
+  expect(await sentActions(page)).toContainEqual(action);
 });
 
 test("an unsent message is discarded only after a confirmation", async () => {
@@ -53,6 +53,6 @@ test("a moderator is offered either read-only or posting, whichever would be a c
     const buttons = page.getByRole("button", { name: /read-only|posting/ });
     await expect.poll(() => buttons.allTextContents()).toEqual([offer]);
     await buttons.click();
-    expect(await acts(page)).toContainEqual({ run_command: command });
+    expect(await sentActions(page)).toContainEqual({ run_command: command });
   }
 });

@@ -8,7 +8,7 @@ import { type Site, site as newSite } from "../../dev/test-site";
 
 declare global {
   interface Window {
-    ship: FakeSession;
+    fake: FakeSession;
   }
 }
 
@@ -26,15 +26,18 @@ export async function site(): Promise<Site> {
 
 export const PHONE = { viewport: { width: 375, height: 700 }, hasTouch: true, isMobile: true };
 
-export const box = (page: Page) => page.getByRole("textbox", { name: /^Message to/ });
-export const log = (page: Page) => page.getByRole("log");
+export const composer = (page: Page) => page.getByRole("textbox", { name: /^Message to/ });
+export const timeline = (page: Page) => page.getByRole("log");
 export const heading = (page: Page) => page.getByRole("heading", { level: 1 }).textContent();
 export const texts = (page: Page) => page.locator(".line .text").allTextContents();
 /** What the page asked of the session. */
-export const acts = (page: Page) => page.evaluate(() => window.ship.acts);
+export const sentActions = (page: Page) => page.evaluate(() => window.fake.sentActions);
 /** The cook says something. */
-export const hear = (page: Page, text: string, conv?: ConversationId) =>
-  page.evaluate(([text, conv]) => window.ship.hear("cook", text, conv), [text, conv] as const);
+export const receive = (page: Page, text: string, conversationId?: ConversationId) =>
+  page.evaluate(([text, conversationId]) => window.fake.receive("cook", text, conversationId), [
+    text,
+    conversationId,
+  ] as const);
 /** Waits until what happened is drawn. */
-export const drawn = (page: Page) =>
+export const rendered = (page: Page) =>
   page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));

@@ -2,7 +2,7 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { acts, box, drawn, PHONE, site, texts } from "./helpers";
+import { sentActions, composer, rendered, PHONE, site, texts } from "./helpers";
 
 const chatty = await site();
 
@@ -12,7 +12,7 @@ async function pressEnter(page: Page, how: { windowsVirtualKeyCode: number; modi
   const enter = { key: "Enter", code: "Enter", ...how };
   await browser.send("Input.dispatchKeyEvent", { type: "keyDown", text: "\r", ...enter });
   await browser.send("Input.dispatchKeyEvent", { type: "keyUp", ...enter });
-  await drawn(page);
+  await rendered(page);
 }
 
 test.each([
@@ -23,7 +23,8 @@ test.each([
   const page = await chatty.open();
   if (button) await page.getByRole("button", { name: button }).click();
   await page.getByLabel(label).fill("日本");
-  const confirmed = async () => /"submit"|create_room|open_by_name/.test(JSON.stringify(await acts(page)));
+  const confirmed = async () =>
+    /"submit"|create_room|open_by_name/.test(JSON.stringify(await sentActions(page)));
   await pressEnter(page, { windowsVirtualKeyCode: 229 });
   expect(await confirmed()).toBe(false);
   expect(await page.getByLabel(label).inputValue()).toBe("日本");
@@ -33,12 +34,12 @@ test.each([
 
 test("on iOS Send works at the start of a sentence, and a real Shift-Enter adds a line", async () => {
   const page = await chatty.open("/", { ...PHONE, userAgent: "Mozilla/5.0 (iPhone; like Mac OS X) Safari" });
-  await box(page).fill("One.");
+  await composer(page).fill("One.");
   await page.keyboard.press("Shift+Enter");
   await page.keyboard.type("Two. ");
   const SHIFT = 8;
   await pressEnter(page, { windowsVirtualKeyCode: 13, modifiers: SHIFT });
-  expect(await box(page).inputValue()).toBe("");
+  expect(await composer(page).inputValue()).toBe("");
   expect((await texts(page)).at(-1)).toMatch(/^One\.\nTwo\./);
 });
 
@@ -48,16 +49,16 @@ test("the composer follows the direction of its text", async () => {
     ["שלום", "rtl"],
     ["hello", "ltr"],
   ] as const) {
-    await box(page).fill(text);
-    expect(await box(page).evaluate((box) => getComputedStyle(box).direction)).toBe(direction);
+    await composer(page).fill(text);
+    expect(await composer(page).evaluate((composer) => getComputedStyle(composer).direction)).toBe(direction);
   }
 });
 
 test("a www address is shown as written and opens with https", async () => {
   const page = await chatty.open();
   await page.evaluate(() => {
-    const [line] = window.ship.place({ room: "room-deck" })?.lines ?? [];
-    if (line) window.ship.put({ ...line, id: 9999, text: [{ link: "www.example.org/a" }] });
+    const [line] = window.fake.place({ room: "room-deck" })?.lines ?? [];
+    if (line) window.fake.put({ ...line, id: 9999, text: [{ link: "www.example.org/a" }] });
   });
   const link = page.getByRole("link", { name: "www.example.org/a", exact: true });
   expect(await link.getAttribute("href")).toBe("https://www.example.org/a");

@@ -3,7 +3,7 @@
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
 import type { Preview } from "../auth/invitation-screen";
-import { acts, heading, site } from "./helpers";
+import { sentActions, heading, site } from "./helpers";
 
 const chatty = await site();
 
@@ -30,7 +30,7 @@ test("a new link has this tab's address, and is revoked after a confirmation", a
   await button(page, "Create link").click();
   const link = page.getByLabel("Invitation link");
   expect(await link.inputValue()).toBe(`${chatty.address}/#join/000038n377p41b4z2fw0n4rp1j`);
-  expect(await acts(page)).toContainEqual({ account: { invite: ["room-deck", 2] } });
+  expect(await sentActions(page)).toContainEqual({ account: { invite: ["room-deck", 2] } });
 
   await page.getByText("0 of 2 used").waitFor();
   await button(page, "Revoke").click();
@@ -44,14 +44,14 @@ test("without guests, the dialog promises no link that admits newcomers unless t
   await button(page, "Invite people").click();
   expect(await page.getByLabel("Invitation link").inputValue()).toBe(`${chatty.address}/`);
   await page.evaluate(() => {
-    window.ship.guests = false;
-    window.ship.changed();
+    window.fake.guests = false;
+    window.fake.changed();
   });
   await page.getByText("Only the owner and people chosen by the owner can invite newcomers.").waitFor();
   expect(await page.locator("dialog input").count()).toBe(0);
   await page.evaluate(() => {
-    window.ship.rank = "moderator";
-    window.ship.changed();
+    window.fake.role = "moderator";
+    window.fake.changed();
   });
   await page.getByText("Your link works for people who already have an account.").waitFor();
 });

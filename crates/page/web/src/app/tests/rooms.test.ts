@@ -1,7 +1,7 @@
 // Finding, joining and creating rooms, and moving between them.
 
 import { expect, test } from "vitest";
-import { acts, drawn, heading, hear, log, PHONE, site } from "./helpers";
+import { sentActions, rendered, heading, receive, timeline, PHONE, site } from "./helpers";
 
 const chatty = await site();
 
@@ -13,7 +13,7 @@ test("Browse or create lists rooms, searches names and topics, and joins with on
   const rows = page.getByRole("dialog").getByRole("listitem");
   expect(await rows.allTextContents()).toEqual(["tea-time1 memberBiscuits at fourJoin"]);
   await page.getByRole("button", { name: "Join tea-time" }).click();
-  await drawn(page);
+  await rendered(page);
   expect([await heading(page), await page.locator("dialog").count()]).toEqual(["tea-time", 0]);
 });
 
@@ -28,7 +28,9 @@ test("a private room is created by name, and a refusal keeps the form as it is",
   await page.getByLabel("Room name").fill("plans");
   await page.getByRole("button", { name: "Create room" }).tap();
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  expect(await acts(page)).toContainEqual({ account: { create_room: { name: "plans", is_private: true } } });
+  expect(await sentActions(page)).toContainEqual({
+    account: { create_room: { name: "plans", is_private: true } },
+  });
 });
 
 test("Ctrl-K only proposes an unknown name for a new room", async () => {
@@ -37,28 +39,28 @@ test("Ctrl-K only proposes an unknown name for a new room", async () => {
   await page.keyboard.type("#zeb");
   await page.keyboard.press("Enter");
   expect(await page.getByLabel("Room name").inputValue()).toBe("zeb");
-  expect(JSON.stringify(await acts(page))).not.toContain("zeb");
+  expect(JSON.stringify(await sentActions(page))).not.toContain("zeb");
 });
 
 test("on a phone the list's button shows unread messages and new rooms", async () => {
   const page = await chatty.open("/", PHONE);
   const badge = async () => {
-    await drawn(page);
+    await rendered(page);
     const button = page.locator(".to-list");
     return [await button.getAttribute("aria-label"), await button.locator(".dot").isVisible()];
   };
   await page.evaluate(() => {
-    for (const { id } of window.ship.show({ count: 0, last: null }).conversations)
-      Object.assign(window.ship.place(id) ?? {}, { unread: 0, calls: 0 });
-    window.ship.changed();
+    for (const { id } of window.fake.show({ count: 0, last: null }).conversations)
+      Object.assign(window.fake.place(id) ?? {}, { unread: 0, mentions: 0 });
+    window.fake.changed();
   });
   expect(await badge()).toEqual(["Conversations", false]);
   await page.evaluate(() => {
-    window.ship.added = ["watch-plan"];
-    window.ship.changed();
+    window.fake.added = ["watch-plan"];
+    window.fake.changed();
   });
   expect(await badge()).toEqual(["Conversations, a new room", true]);
-  await hear(page, "soup!", { room: "room-engine-room" });
+  await receive(page, "soup!", { room: "room-engine-room" });
   expect(await badge()).toEqual(["Conversations, unread messages", true]);
 });
 
@@ -67,7 +69,7 @@ test("on a phone Back leads from a conversation to the list, and from there out 
   for (const name of ["galley", "deck"]) {
     await page.goBack();
     await page.getByRole("dialog", { name: "Conversations" }).getByRole("button", { name }).tap();
-    await drawn(page);
+    await rendered(page);
     expect(await heading(page)).toBe(name);
   }
   await page.goBack();
@@ -79,23 +81,23 @@ test("on a phone Back leads from a conversation to the list, and from there out 
 test("a room keeps its scroll position while another one is open", async () => {
   const page = await chatty.open("/?history=400&delay=0");
   const position = () =>
-    log(page).evaluate((log) => {
-      const { top } = log.getBoundingClientRect();
-      const lines = [...log.querySelectorAll("[data-line]")];
+    timeline(page).evaluate((timeline) => {
+      const { top } = timeline.getBoundingClientRect();
+      const lines = [...timeline.querySelectorAll("[data-line]")];
       const line = lines.find((line) => line.getBoundingClientRect().bottom > top);
       return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
     });
   const leaveAndReturn = async () => {
     for (const name of [/^galley/, /^deck/]) {
       await page.getByRole("button", { name }).click();
-      await hear(page, "soup!");
-      await drawn(page);
+      await receive(page, "soup!");
+      await rendered(page);
     }
   };
   // Further back than the messages that a room opens with.
   for (let step = 0; step < 8; step++) {
-    await log(page).evaluate((log) => log.scrollBy(0, -700));
-    await drawn(page);
+    await timeline(page).evaluate((timeline) => timeline.scrollBy(0, -700));
+    await rendered(page);
   }
   const before = await position();
   await leaveAndReturn();
@@ -104,7 +106,7 @@ test("a room keeps its scroll position while another one is open", async () => {
   expect(Math.abs(after.top - before.top)).toBeLessThanOrEqual(1);
 
   await page.keyboard.press("Escape");
-  await drawn(page);
+  await rendered(page);
   await leaveAndReturn();
   expect(await page.getByRole("button", { name: /more below/ }).count()).toBe(0);
 });

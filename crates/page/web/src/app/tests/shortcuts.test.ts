@@ -1,13 +1,13 @@
 // Which key presses are shortcuts, and which type a character.
 
 import { afterEach, expect, test, vi } from "vitest";
-import { doOf } from "../input/shortcuts";
+import { shortcutFor } from "../input/shortcuts";
 
 const EMPTY = { isText: true, isEmpty: true };
 
 function press(userAgent: string, event: Partial<KeyboardEvent>, place = EMPTY) {
   vi.stubGlobal("navigator", { userAgent });
-  return doOf({ getModifierState: () => false, ...event } as KeyboardEvent, place);
+  return shortcutFor({ getModifierState: () => false, ...event } as KeyboardEvent, place);
 }
 
 afterEach(() => vi.unstubAllGlobals());
@@ -33,7 +33,7 @@ test("a Mac has the shortcuts on Control, except where that edits a draft", () =
   const two = { key: "2", code: "Digit2", ctrlKey: true };
   const a = { key: "a", code: "KeyA", ctrlKey: true };
   const draft = { isText: true, isEmpty: false };
-  expect([press("Macintosh", two, draft), press("Macintosh", a)]).toEqual([{ nth: 2 }, "next_with_news"]);
+  expect([press("Macintosh", two, draft), press("Macintosh", a)]).toEqual([{ nth: 2 }, "next_unread"]);
   expect([press("Macintosh", a, draft), press("Windows", two)]).toEqual([null, null]);
 });
 

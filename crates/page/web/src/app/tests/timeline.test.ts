@@ -2,15 +2,15 @@
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { acts, box, drawn, hear, log, site, texts } from "./helpers";
+import { sentActions, composer, rendered, receive, timeline, site, texts } from "./helpers";
 
 const chatty = await site();
 
 /** The highest line that is seen, and where it stands. */
 const seen = (page: Page) =>
-  log(page).evaluate((log) => {
-    const { top } = log.getBoundingClientRect();
-    const lines = [...log.querySelectorAll("[data-line]")];
+  timeline(page).evaluate((timeline) => {
+    const { top } = timeline.getBoundingClientRect();
+    const lines = [...timeline.querySelectorAll("[data-line]")];
     const line = lines.find((line) => line.getBoundingClientRect().bottom > top);
     return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
   });
@@ -19,17 +19,17 @@ test("what one reads stays where it is while lines come above and below", async 
   const page = await chatty.open("/?history=500&delay=150");
   // Lines that fit into the window come by themselves.
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
-  const here = await page.evaluate(() => window.ship.place({ room: "room-deck" })?.lines.length ?? 0);
-  await log(page).evaluate((log) => (log.scrollTop = 300));
-  await drawn(page);
+  const here = await page.evaluate(() => window.fake.place({ room: "room-deck" })?.lines.length ?? 0);
+  await timeline(page).evaluate((timeline) => (timeline.scrollTop = 300));
+  await rendered(page);
   const before = await seen(page);
-  await hear(page, "soup!");
+  await receive(page, "soup!");
   // Besides the one that was just read out.
   await page.waitForFunction(
-    (here) => (window.ship.place({ room: "room-deck" })?.lines.length ?? 0) > here + 1,
+    (here) => (window.fake.place({ room: "room-deck" })?.lines.length ?? 0) > here + 1,
     here,
   );
-  await drawn(page);
+  await rendered(page);
   const after = await seen(page);
   expect(after.text).toBe(before.text);
   // Browsers scroll by whole pixels.
@@ -38,23 +38,27 @@ test("what one reads stays where it is while lines come above and below", async 
 
 test("whoever is at the newest line stays there", async () => {
   const page = await chatty.open("/?history=100");
-  for (let n = 0; n < 5; n++) await hear(page, `${String(n)}\n\n\n`);
-  await box(page).fill("a\nb\nc");
-  await drawn(page);
-  expect(await log(page).evaluate((log) => log.scrollHeight - log.clientHeight - log.scrollTop)).toBeLessThan(
-    2,
-  );
+  for (let n = 0; n < 5; n++) await receive(page, `${String(n)}\n\n\n`);
+  await composer(page).fill("a\nb\nc");
+  await rendered(page);
+  expect(
+    await timeline(page).evaluate(
+      (timeline) => timeline.scrollHeight - timeline.clientHeight - timeline.scrollTop,
+    ),
+  ).toBeLessThan(2);
 });
 
 test("whoever scrolls up just as a line comes is not taken down again", async () => {
   const page = await chatty.open("/?history=100");
-  await log(page).evaluate((log) => {
-    log.scrollTop -= 300;
-    window.ship.hear("cook", "soup!");
+  await timeline(page).evaluate((timeline) => {
+    timeline.scrollTop -= 300;
+    window.fake.receive("cook", "soup!");
   });
   await page.getByRole("button", { name: /more below/ }).waitFor();
   expect(
-    await log(page).evaluate((log) => log.scrollHeight - log.clientHeight - log.scrollTop),
+    await timeline(page).evaluate(
+      (timeline) => timeline.scrollHeight - timeline.clientHeight - timeline.scrollTop,
+    ),
   ).toBeGreaterThan(250);
 });
 
@@ -62,13 +66,13 @@ test("hundreds of lines can be read back and on, and the page does not grow", as
   const page = await chatty.open("/?history=600&delay=0");
   /** Scrolls until that text is here. Returns the highest number of lines on the way. */
   const scroll = (by: number, end: string) =>
-    log(page).evaluate(
-      async (log, { by, end }) => {
+    timeline(page).evaluate(
+      async (timeline, { by, end }) => {
         let most = 0;
-        while (!log.textContent.includes(end)) {
-          log.scrollBy(0, by);
-          await new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)));
-          most = Math.max(most, log.querySelectorAll("[data-line]").length);
+        while (!timeline.textContent.includes(end)) {
+          timeline.scrollBy(0, by);
+          await new Promise((rendered) => requestAnimationFrame(() => requestAnimationFrame(rendered)));
+          most = Math.max(most, timeline.querySelectorAll("[data-line]").length);
         }
         return most;
       },
@@ -81,15 +85,15 @@ test("hundreds of lines can be read back and on, and the page does not grow", as
 
 test("lines that come while one reads back are counted, and a click leads there", async () => {
   const page = await chatty.open("/?history=100");
-  await log(page).evaluate((log) => (log.scrollTop -= 700));
-  await drawn(page);
+  await timeline(page).evaluate((timeline) => (timeline.scrollTop -= 700));
+  await rendered(page);
   const below = page.getByRole("button", { name: /more below/ });
   const before = parseInt((await below.textContent()) ?? "");
-  await hear(page, "soup!");
-  await drawn(page);
+  await receive(page, "soup!");
+  await rendered(page);
   expect(await below.textContent()).toBe(`${String(before + 1)} more below`);
   await below.click();
-  await drawn(page);
+  await rendered(page);
   expect(await below.count()).toBe(0);
   expect((await texts(page)).at(-1)).toBe("soup!");
 });
@@ -99,16 +103,16 @@ test("new lines far above are told of until they were seen, and a click leads to
   const above = page.getByRole("button", { name: "Jump to first unread" });
   expect(await above.count()).toBe(0);
   await page.evaluate(() => {
-    const deck = window.ship.place({ room: "room-deck" });
-    for (const line of [...(deck?.far ?? []), ...(deck?.lines ?? [])])
-      line.is_first_unread = line === deck?.far[120];
-    window.ship.changed();
+    const deck = window.fake.place({ room: "room-deck" });
+    for (const line of [...(deck?.unloaded ?? []), ...(deck?.lines ?? [])])
+      line.is_first_unread = line === deck?.unloaded[120];
+    window.fake.changed();
   });
   await above.click();
   await above.waitFor({ state: "detached" });
   expect(await page.locator(".new + .line .text").textContent()).toMatch(/^120:/);
   await page.keyboard.press("Escape");
-  await drawn(page);
+  await rendered(page);
   expect((await texts(page)).at(-1)).toMatch(/^It holds/);
   expect(await above.count()).toBe(0);
 });
@@ -116,16 +120,16 @@ test("new lines far above are told of until they were seen, and a click leads to
 test("only what was on the screen counts as seen", async () => {
   const page = await chatty.open("/", { viewport: { width: 1280, height: 420 } });
   await page.getByRole("button", { name: /^engine-room/ }).click();
-  await drawn(page);
+  await rendered(page);
   const lines = await page.evaluate(() =>
-    window.ship.place({ room: "room-engine-room" })?.lines.map((l) => l.id),
+    window.fake.place({ room: "room-engine-room" })?.lines.map((l) => l.id),
   );
   const shown = async () =>
-    (await acts(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
+    (await sentActions(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
   // Twelve are new: one begins to read at the first of them.
   expect(lines?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
   await page.keyboard.press("Escape");
-  await drawn(page);
+  await rendered(page);
   expect(await shown()).toEqual({ mark_read: lines?.at(-1) });
 });
 
@@ -137,11 +141,11 @@ test("what comes while nobody looks is seen once somebody does", async () => {
       document.dispatchEvent(new Event("visibilitychange"));
     }, state);
   const count = async () =>
-    (await acts(page)).filter((act) => typeof act === "object" && "mark_read" in act).length;
+    (await sentActions(page)).filter((act) => typeof act === "object" && "mark_read" in act).length;
   await turn("hidden");
   const before = await count();
-  await hear(page, "soup!");
-  await drawn(page);
+  await receive(page, "soup!");
+  await rendered(page);
   expect(await count()).toBe(before);
   await turn("visible");
   expect(await count()).toBe(before + 1);
@@ -151,18 +155,18 @@ test("whatever people write is text", async () => {
   const page = await chatty.open();
   const evil = `<img src=x onerror="document.title='got you'"><script>alert(1)</script>`;
   await page.evaluate((evil) => {
-    const { ship } = window;
-    ship.me = evil;
-    ship.hear(evil, evil);
-    ship.hear("cook", "javascript:alert(1) \u202egnp.exe");
-    const place = ship.place({ room: "room-deck" });
+    const { fake } = window;
+    fake.me = evil;
+    fake.receive(evil, evil);
+    fake.receive("cook", "javascript:alert(1) \u202egnp.exe");
+    const place = fake.place({ room: "room-deck" });
     if (place) [place.topic, place.name] = [evil, evil];
     place?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
     const [line] = place?.lines ?? [];
-    if (line) ship.put({ ...line, id: 9999, text: [{ link: "javascript:alert(1)" }] });
-    ship.changed();
+    if (line) fake.put({ ...line, id: 9999, text: [{ link: "javascript:alert(1)" }] });
+    fake.changed();
   }, evil);
-  await drawn(page);
+  await rendered(page);
   expect(await page.locator("img, main script, aside script, a[href^=javascript]").count()).toBe(0);
   expect(await page.locator("bdi", { hasText: evil }).count()).toBeGreaterThan(5);
   expect(await page.title()).toContain(evil);

@@ -2,60 +2,60 @@
 
 import { expect, test, vi } from "vitest";
 import type { ConversationSummary } from "../../types";
-import { agreed, take } from "../composer/completion";
+import { commonPrefix, applyCompletion } from "../composer/completion";
 import { FakeSession } from "../../dev/fake-session";
-import { find } from "../dialogs/quick-switcher-search";
+import { search } from "../dialogs/quick-switcher-search";
 import { linkOf } from "../util/links";
-import { Mark } from "../components/cluster-logo";
-import { Pane } from "../timeline/message-window";
-import { rowsOf } from "../timeline/message-grouping";
+import { ClusterLogo } from "../components/cluster-logo";
+import { MessageWindow } from "../timeline/message-window";
+import { groupMessages } from "../timeline/message-grouping";
 import { NOW, line } from "../../dev/conversation-fixtures";
 import { directionOf } from "../timeline/message-text";
 
 vi.stubGlobal("document", { hidden: true });
 
 test("before any server has answered, the dots are hollow, unlike those of the logo", () => {
-  const drawn = (mark: unknown) => JSON.stringify(mark, ["props", "children", "class", "aria-label"]);
-  expect(drawn(Mark({ servers: [] }))).toContain("not connected to any server");
-  expect(drawn(Mark({ servers: [] }))).not.toContain('"up"');
-  expect(drawn(Mark({}))).toContain('"up"');
+  const rendered = (mark: unknown) => JSON.stringify(mark, ["props", "children", "class", "aria-label"]);
+  expect(rendered(ClusterLogo({ servers: [] }))).toContain("not connected to any server");
+  expect(rendered(ClusterLogo({ servers: [] }))).not.toContain('"up"');
+  expect(rendered(ClusterLogo({}))).toContain('"up"');
 });
 
 test("far more lines come below than fit, and what somebody reads stays, and the way back is whole", () => {
-  const ship = new FakeSession();
-  const pane = new Pane(ship);
-  const anchor = pane.see(null).active?.entries[2]?.id ?? 0;
-  for (let n = 0; n < 500; n++) ship.hear("cook", String(n));
+  const fake = new FakeSession();
+  const messageWindow = new MessageWindow(fake);
+  const anchor = messageWindow.update(null).active?.entries[2]?.id ?? 0;
+  for (let n = 0; n < 500; n++) fake.receive("cook", String(n));
   const seen = new Set<number>();
-  let front = pane.see(anchor).active;
-  expect(front?.entries.map((line) => line.id)).toContain(anchor);
+  let conversation = messageWindow.update(anchor).active;
+  expect(conversation?.entries.map((line) => line.id)).toContain(anchor);
   do {
-    expect(front?.entries.length).toBeLessThanOrEqual(200);
-    for (const line of front?.entries ?? []) seen.add(line.id);
-    pane.down();
-    front = pane.see(front?.entries[100]?.id ?? 0).active;
-  } while (!pane.isAtNewest);
-  for (const line of front?.entries ?? []) seen.add(line.id);
+    expect(conversation?.entries.length).toBeLessThanOrEqual(200);
+    for (const line of conversation?.entries ?? []) seen.add(line.id);
+    messageWindow.down();
+    conversation = messageWindow.update(conversation?.entries[100]?.id ?? 0).active;
+  } while (!messageWindow.isAtNewest);
+  for (const line of conversation?.entries ?? []) seen.add(line.id);
   expect(seen.size).toBe(508);
 });
 
 test("what one person says stands together, until a day, a pause, or what is new parts it", () => {
   const said = (minutesAgo: number) => line("message", "cook", "soup", minutesAgo);
   const lines = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
-  const rows = rowsOf(lines, NOW).map((row) =>
-    "day" in row ? row.day : "isNew" in row ? "new" : row.isMore,
+  const rows = groupMessages(lines, NOW).map((row) =>
+    "day" in row ? row.day : "isNew" in row ? "new" : row.isContinuation,
   );
   const days = ["Thursday, 17 December", "Friday, 18 December"];
   expect(rows).toEqual([days[0], false, days[1], false, true, false, "new", false, true]);
 });
 
 test("typed letters find a conversation as in the terminal", () => {
-  const entry = (name: string, unread = 0, calls = 0, kind = "room"): ConversationSummary => ({
+  const entry = (name: string, unread = 0, mentions = 0, kind = "room"): ConversationSummary => ({
     id: kind === "room" ? { room: name } : { person: name },
     ...{
       name,
       unread,
-      mentions: calls,
+      mentions,
       is_muted: false,
       is_active: false,
       has_draft: false,
@@ -72,7 +72,7 @@ test("typed letters find a conversation as in the terminal", () => {
   ];
   const directory = ["deck", "depot"].map((name) => ({ id: name, name, topic: "", members: 1 }));
   const found = (typed: string) =>
-    find(typed, list, directory).map((one) => {
+    search(typed, list, directory).map((one) => {
       if ("entry" in one) return one.entry.name;
       if ("join" in one) return `join ${one.join.name}`;
       return "create" in one ? `create ${one.create}` : `@${one.person}`;
@@ -97,11 +97,11 @@ test("a link names a person by the account, and a room may have any name", () =>
 });
 
 test("a word is completed as far as all names agree, and a name that opens a text gets a colon", () => {
-  expect(agreed("en", ["engine-room", "Engineer"])).toBe("engine");
-  expect(agreed("x", [])).toBe("x");
-  expect(take({ text: "co you", at: 2 }, "cook")).toEqual({ text: "cook: you", at: 6 });
-  expect(take({ text: "ask @co", at: 7 }, "@cook")).toEqual({ text: "ask @cook ", at: 10 });
-  expect(take({ text: "/jo", at: 3 }, "/join")).toEqual({ text: "/join ", at: 6 });
+  expect(commonPrefix("en", ["engine-room", "Engineer"])).toBe("engine");
+  expect(commonPrefix("x", [])).toBe("x");
+  expect(applyCompletion({ text: "co you", at: 2 }, "cook")).toEqual({ text: "cook: you", at: 6 });
+  expect(applyCompletion({ text: "ask @co", at: 7 }, "@cook")).toEqual({ text: "ask @cook ", at: 10 });
+  expect(applyCompletion({ text: "/jo", at: 3 }, "/join")).toEqual({ text: "/join ", at: 6 });
 });
 
 test("a text that begins in Hebrew or Arabic is written to the left", () => {

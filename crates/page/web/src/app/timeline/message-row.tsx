@@ -3,29 +3,29 @@
 import { Component } from "preact";
 import type { TimelineEntry, Author } from "../../types";
 import { ConfirmButton } from "../components/confirm";
-import { hueOf } from "../util/nick-color";
-import { own } from "../local-settings";
-import { isSame } from "../util/deep-equal";
-import { Text, directionOf } from "./message-text";
-import { isoOf, minuteOf, momentOf } from "../util/time-format";
+import { nickColorClass } from "../util/nick-color";
+import { localSettings } from "../local-settings";
+import { deepEqual } from "../util/deep-equal";
+import { MessageText, directionOf } from "./message-text";
+import { formatIso, formatTime, formatDateTime } from "../util/time-format";
 
-export interface Deeds {
+export interface MessageActions {
   /** Somebody's name was clicked. */
-  meet: (who: Author, beside: Element) => void;
+  openUserCard: (who: Author, beside: Element) => void;
   again: (line: number) => void;
   drop: (line: number) => void;
 }
 
 interface Props {
   line: TimelineEntry;
-  isMore: boolean;
-  deeds: Deeds;
+  isContinuation: boolean;
+  actions: MessageActions;
 }
 
 /** A line, with all that belongs to it. Most lines are as they were whenever something is drawn. */
-export class LineRow extends Component<Props> {
+export class MessageRow extends Component<Props> {
   override shouldComponentUpdate(next: Props) {
-    return next.isMore !== this.props.isMore || !isSame(next.line, this.props.line);
+    return next.isContinuation !== this.props.isContinuation || !deepEqual(next.line, this.props.line);
   }
 
   override render(props: Props) {
@@ -33,11 +33,11 @@ export class LineRow extends Component<Props> {
   }
 }
 
-function draw({ line, isMore, deeds }: Props) {
+function draw({ line, isContinuation, actions }: Props) {
   const body = (
     <div class="text" dir={directionOf(line.text)}>
-      <Text text={line.text} />
-      <Safety line={line} deeds={deeds} />
+      <MessageText text={line.text} />
+      <DeliveryStatus line={line} actions={actions} />
     </div>
   );
   const attributes = { "data-line": line.id };
@@ -55,7 +55,7 @@ function draw({ line, isMore, deeds }: Props) {
           {body}
           <button
             class="quiet"
-            onClick={() => deeds.drop(line.id)}
+            onClick={() => actions.drop(line.id)}
             aria-label="Dismiss"
             title="Only visible to you. Dismiss"
           >
@@ -69,15 +69,15 @@ function draw({ line, isMore, deeds }: Props) {
         <div class={line.kind === "emote" ? "line done" : "line done told"} {...attributes}>
           <Time ms={line.time_ms} />
           <div class="text" dir={directionOf(line.text)}>
-            {line.author && <Name who={line.author} deeds={deeds} />}
+            {line.author && <Name who={line.author} actions={actions} />}
             {line.kind === "emote" ? " " : ": "}
-            <Text text={line.text} />
-            <Safety line={line} deeds={deeds} />
+            <MessageText text={line.text} />
+            <DeliveryStatus line={line} actions={actions} />
           </div>
         </div>
       );
     case "message":
-      return isMore ? (
+      return isContinuation ? (
         <div class="line more" {...attributes}>
           <Time ms={line.time_ms} />
           <span class="unseen">{line.author && nameOf(line.author)}: </span>
@@ -85,9 +85,9 @@ function draw({ line, isMore, deeds }: Props) {
         </div>
       ) : (
         <div class="line said" {...attributes}>
-          <Face nick={line.author ? nameOf(line.author) : "?"} />
+          <Avatar nick={line.author ? nameOf(line.author) : "?"} />
           <div class="head-line">
-            {line.author && <Name who={line.author} deeds={deeds} />}
+            {line.author && <Name who={line.author} actions={actions} />}
             <Time ms={line.time_ms} />
           </div>
           {body}
@@ -97,25 +97,25 @@ function draw({ line, isMore, deeds }: Props) {
 }
 
 /** What was said before a reload is told before any server has told my name. */
-const nameOf = (who: Author) => who.nick || own.name;
+const nameOf = (who: Author) => who.nick || localSettings.name;
 
 /** The first letter of a name, in its colour. */
-export function Face({ nick }: { nick: string }) {
+export function Avatar({ nick }: { nick: string }) {
   const [first = "?"] = nick;
   return (
-    <span class={`face ${hueOf(nick)}`} aria-hidden="true">
+    <span class={`face ${nickColorClass(nick)}`} aria-hidden="true">
       {first}
     </span>
   );
 }
 
-function Name({ who, deeds }: { who: Author; deeds: Deeds }) {
+function Name({ who, actions }: { who: Author; actions: MessageActions }) {
   // By the keyboard people are met in the list of people: here they would be a stop at each line.
   return (
     <button
-      class={`who ${hueOf(nameOf(who))}`}
+      class={`who ${nickColorClass(nameOf(who))}`}
       tabIndex={-1}
-      onClick={(event) => deeds.meet(who, event.currentTarget)}
+      onClick={(event) => actions.openUserCard(who, event.currentTarget)}
     >
       <bdi>{nameOf(who)}</bdi>
     </button>
@@ -125,14 +125,20 @@ function Name({ who, deeds }: { who: Author; deeds: Deeds }) {
 function Time({ ms }: { ms: number }) {
   if (!ms) return <time />;
   return (
-    <time dateTime={isoOf(ms)} title={momentOf(ms)}>
-      {minuteOf(ms)}
+    <time dateTime={formatIso(ms)} title={formatDateTime(ms)}>
+      {formatTime(ms)}
     </time>
   );
 }
 
 /** What a person should know of a line that is not safe. The style sheet lets what is soon over appear late. */
-function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry; deeds: Deeds }) {
+function DeliveryStatus({
+  line: { id, delivery: state },
+  actions,
+}: {
+  line: TimelineEntry;
+  actions: MessageActions;
+}) {
   if (state === "replicated") return null;
   if (state === "sending" || state === "stored") {
     return (
@@ -141,22 +147,22 @@ function Safety({ line: { id, delivery: state }, deeds }: { line: TimelineEntry;
       </span>
     );
   }
-  const [what, why] =
+  const [what, reason] =
     "rejected" in state ? ["not sent", state.rejected] : ["possibly not sent", state.unconfirmed];
   return (
     <span class="state unsaid">
       <span>
         {what}
-        {why && ": "}
-        <bdi>{why}</bdi>
+        {reason && ": "}
+        <bdi>{reason}</bdi>
       </span>
-      <button onClick={() => deeds.again(id)}>retry</button>
+      <button onClick={() => actions.again(id)}>retry</button>
       <ConfirmButton
         title="Discard this message?"
         action="Discard"
         label="discard…"
-        look=""
-        onConfirm={() => deeds.drop(id)}
+        variant=""
+        onConfirm={() => actions.drop(id)}
       >
         Its text is removed from this device, so you can't send it again.
       </ConfirmButton>

@@ -2,10 +2,10 @@
 // not change the direction of what stands beside it.
 
 import type { TimelineEntry, TextSpan } from "../../types";
-import { hueOf } from "../util/nick-color";
+import { nickColorClass } from "../util/nick-color";
 
 /** Matches if the first letter with a direction is one that is written to the left. */
-const LEFTWARD = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+const RTL_START = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
 /** An address that may be opened. */
 function isSafe(link: string): boolean {
@@ -16,11 +16,11 @@ function isSafe(link: string): boolean {
   }
 }
 
-function Piece({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
+function Span({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
   if ("text" in span) return <>{span.text}</>;
   if ("code" in span) return <code>{span.code}</code>;
   if ("highlight" in span) return <mark>{span.highlight}</mark>;
-  if ("mention" in span) return <b class={hueOf(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
+  if ("mention" in span) return <b class={nickColorClass(span.mention.replace(/^@/, ""))}>{span.mention}</b>;
   const url = /^www\./i.test(span.link) ? `https://${span.link}` : span.link;
   if (!isSafe(url)) return <>{span.link}</>;
   return (
@@ -31,7 +31,7 @@ function Piece({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
 }
 
 /** A text: most of it flows in `<bdi>`, and lines of code stand between in boxes of their own. */
-export function Text({ text }: { text: TextSpan[] }) {
+export function MessageText({ text }: { text: TextSpan[] }) {
   const parts = [];
   for (let at = 0; at < text.length;) {
     const span = text[at];
@@ -48,7 +48,7 @@ export function Text({ text }: { text: TextSpan[] }) {
     const flow = text.slice(at, end < 0 ? text.length : end);
     parts.push(
       <bdi key={at}>
-        {flow.map((span, n) => ("code_block" in span ? null : <Piece key={n} span={span} />))}
+        {flow.map((span, n) => ("code_block" in span ? null : <Span key={n} span={span} />))}
       </bdi>,
     );
     at += flow.length;
@@ -59,5 +59,5 @@ export function Text({ text }: { text: TextSpan[] }) {
 /** `rtl` for a text that is written to the left. */
 export function directionOf(text: TimelineEntry["text"]): "rtl" | undefined {
   const first = text.flatMap((span) => Object.values(span)).join("");
-  return LEFTWARD.test(first) ? "rtl" : undefined;
+  return RTL_START.test(first) ? "rtl" : undefined;
 }

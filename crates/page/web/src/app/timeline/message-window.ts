@@ -2,156 +2,156 @@
 // somebody reads, however far he scrolls.
 
 import type { ActiveConversation, TimelineEntry, Snapshot } from "../../types";
-import { type Talk, keyOf } from "../chat-session";
+import { type ChatSession, conversationKey } from "../chat-session";
 
 /** Lines at first. */
-export const FIRST = 60;
+export const INITIAL_ENTRIES = 60;
 /** By how many lines the window moves. */
 export const STEP = 50;
 /** Far more than fit on any screen. */
-export const MOST = 200;
+export const ENTRIES_MAX = 200;
 
 /** Whether a line has a place among all others. Lines on their way have none yet. */
-const isPlaced = (line: TimelineEntry) => line.delivery !== "sending";
+const hasPosition = (line: TimelineEntry) => line.delivery !== "sending";
 
 /** Where a message stood on the screen. */
-export interface Mark {
+export interface ScrollAnchor {
   id: number;
   top: number;
 }
 
-export class Pane {
-  #talk: Talk;
-  #conv = "";
-  #count = FIRST;
+export class MessageWindow {
+  #session: ChatSession;
+  #conversationKey = "";
+  #count = INITIAL_ENTRIES;
   /** The lowest line; null: always the newest. */
-  #upto: number | null = null;
+  #lastId: number | null = null;
   /** Known lines below it, the nearest first. */
   #below: number[] = [];
-  #front: ActiveConversation | null = null;
+  #active: ActiveConversation | null = null;
   /** The conversation whose first new line is being looked for. */
   #seeksIn: string | null = null;
   #hasFound = false;
   /** The scroll position of each conversation that the user left while scrolled up. */
-  #positions = new Map<string, Mark>();
+  #positions = new Map<string, ScrollAnchor>();
 
-  constructor(talk: Talk) {
-    this.#talk = talk;
+  constructor(session: ChatSession) {
+    this.#session = session;
   }
 
   /** Whether new lines are drawn as they come. */
   get isAtNewest(): boolean {
-    return this.#upto === null;
+    return this.#lastId === null;
   }
 
   /** The screen now. `anchor` is the highest line in sight, which must stay; null: the newest lines are in sight. */
-  see(anchor: number | null): Snapshot {
-    const before = this.#front?.entries ?? [];
-    let screen = this.#ask();
-    const conv = screen.active ? keyOf(screen.active.id) : "";
-    const isGone = this.#upto !== null && screen.active?.entries.at(-1)?.id !== this.#upto;
-    const firstNew = conv === this.#seeksIn ? (screen.active?.first_unread ?? null) : null;
-    if (firstNew !== null) {
+  update(anchor: number | null): Snapshot {
+    const before = this.#active?.entries ?? [];
+    let snapshot = this.#refresh();
+    const key = snapshot.active ? conversationKey(snapshot.active.id) : "";
+    const isGone = this.#lastId !== null && snapshot.active?.entries.at(-1)?.id !== this.#lastId;
+    const firstUnread = key === this.#seeksIn ? (snapshot.active?.first_unread ?? null) : null;
+    if (firstUnread !== null) {
       this.#hasFound = true;
-      this.#goTo(firstNew);
-      screen = this.#ask();
-    } else if (conv !== this.#conv) {
-      this.#conv = conv;
+      this.#goTo(firstUnread);
+      snapshot = this.#refresh();
+    } else if (key !== this.#conversationKey) {
+      this.#conversationKey = key;
       this.#restore();
-      screen = this.#ask();
+      snapshot = this.#refresh();
     } else if (isGone) {
       this.newest();
-      screen = this.#ask();
-    } else if (this.#upto === null && anchor !== null) {
-      while (!this.#has(anchor) && this.#count < MOST && this.#front?.history === "loaded") {
+      snapshot = this.#refresh();
+    } else if (this.#lastId === null && anchor !== null) {
+      while (!this.#has(anchor) && this.#count < ENTRIES_MAX && this.#active?.history === "loaded") {
         this.#count += STEP;
-        screen = this.#ask();
+        snapshot = this.#refresh();
       }
       if (!this.#has(anchor)) {
         this.#hold(before, anchor);
-        screen = this.#ask();
+        snapshot = this.#refresh();
       }
     }
-    return screen;
+    return snapshot;
   }
 
   /** Moves the window up, or has older lines fetched. Returns whether something else is to be drawn. */
   up(): boolean {
-    const front = this.#front;
-    if (front?.history === "unloaded") this.#talk.act("load_older");
-    if (front?.history !== "loaded") return false;
-    this.#count = front.entries.length + STEP;
-    const last = front.entries.findLastIndex(
-      (line, at) => isPlaced(line) && at < front.entries.length + MOST - this.#count,
+    const conversation = this.#active;
+    if (conversation?.history === "unloaded") this.#session.act("load_older");
+    if (conversation?.history !== "loaded") return false;
+    this.#count = conversation.entries.length + STEP;
+    const last = conversation.entries.findLastIndex(
+      (line, at) => hasPosition(line) && at < conversation.entries.length + ENTRIES_MAX - this.#count,
     );
-    if (this.#count <= MOST || last < 0) return true;
-    const cut = front.entries.slice(last + 1).filter(isPlaced);
+    if (this.#count <= ENTRIES_MAX || last < 0) return true;
+    const cut = conversation.entries.slice(last + 1).filter(hasPosition);
     this.#below = [...cut.map((line) => line.id), ...this.#below];
-    this.#upto = front.entries[last]?.id ?? null;
-    this.#count = MOST;
+    this.#lastId = conversation.entries[last]?.id ?? null;
+    this.#count = ENTRIES_MAX;
     return true;
   }
 
   /** Moves the window down. Returns whether something else is to be drawn. */
   down(): boolean {
-    const front = this.#front;
-    if (this.#upto === null || !front) return false;
-    this.#count = Math.min(MOST, front.entries.length + Math.min(STEP, front.newer));
-    if (front.newer <= STEP) {
-      this.#upto = null;
+    const conversation = this.#active;
+    if (this.#lastId === null || !conversation) return false;
+    this.#count = Math.min(ENTRIES_MAX, conversation.entries.length + Math.min(STEP, conversation.newer));
+    if (conversation.newer <= STEP) {
+      this.#lastId = null;
       this.#below = [];
       return true;
     }
     if (this.#below.length < STEP) {
-      const below = this.#talk.show({ count: front.newer, last: null }).active?.entries ?? [];
-      this.#below = below.filter(isPlaced).map((line) => line.id);
+      const below = this.#session.show({ count: conversation.newer, last: null }).active?.entries ?? [];
+      this.#below = below.filter(hasPosition).map((line) => line.id);
     }
-    this.#upto = this.#below[STEP - 1] ?? null;
+    this.#lastId = this.#below[STEP - 1] ?? null;
     this.#below.splice(0, STEP);
     return true;
   }
 
   /** Moves the window to the first new line as soon as that is here. */
-  seekNew(): void {
-    const front = this.#front;
-    if (!front || (front.first_unread === null && !front.has_unread_above)) return;
-    this.#seeksIn = this.#conv;
-    this.#talk.act("load_first_unread");
+  seekFirstUnread(): void {
+    const conversation = this.#active;
+    if (!conversation || (conversation.first_unread === null && !conversation.has_unread_above)) return;
+    this.#seeksIn = this.#conversationKey;
+    this.#session.act("load_first_unread");
   }
 
   /** Whether the window went there since the last call of this. */
-  hasFoundNew(): boolean {
+  hasFoundFirstUnread(): boolean {
     const hasFound = this.#hasFound;
     this.#hasFound = false;
     return hasFound;
   }
 
   /** Notes where the user left a conversation. `null` means at its end. */
-  savePosition(conversation: string, mark: Mark | null): void {
-    if (mark) this.#positions.set(conversation, mark);
+  savePosition(conversation: string, scrollAnchor: ScrollAnchor | null): void {
+    if (scrollAnchor) this.#positions.set(conversation, scrollAnchor);
     else this.#positions.delete(conversation);
   }
 
   /** Where the user last left the active conversation, if that message is still loaded. */
-  get savedPosition(): Mark | null {
-    const mark = this.#positions.get(this.#conv);
-    return mark && this.#has(mark.id) ? mark : null;
+  get savedPosition(): ScrollAnchor | null {
+    const scrollAnchor = this.#positions.get(this.#conversationKey);
+    return scrollAnchor && this.#has(scrollAnchor.id) ? scrollAnchor : null;
   }
 
   /** Back to the newest lines. */
   newest(): void {
     this.#seeksIn = null;
-    this.#upto = null;
+    this.#lastId = null;
     this.#below = [];
-    this.#count = FIRST;
+    this.#count = INITIAL_ENTRIES;
   }
 
   /** Moves the window to the saved position, or else to the newest messages. */
   #restore(): void {
-    const mark = this.#positions.get(this.#conv);
-    if (mark) {
-      this.#goTo(mark.id);
-      this.#ask();
+    const scrollAnchor = this.#positions.get(this.#conversationKey);
+    if (scrollAnchor) {
+      this.#goTo(scrollAnchor.id);
+      this.#refresh();
     }
     if (!this.savedPosition) this.newest();
   }
@@ -159,29 +159,29 @@ export class Pane {
   /** Puts a message into the middle of the window. */
   #goTo(id: number): void {
     this.#seeksIn = null;
-    this.#upto = id;
+    this.#lastId = id;
     this.#below = [];
     this.#count = STEP;
-    this.#ask();
+    this.#refresh();
     this.down();
   }
 
-  #ask(): Snapshot {
-    const screen = this.#talk.show({ count: this.#count, last: this.#upto });
-    this.#front = screen.active;
-    return screen;
+  #refresh(): Snapshot {
+    const snapshot = this.#session.show({ count: this.#count, last: this.#lastId });
+    this.#active = snapshot.active;
+    return snapshot;
   }
 
   #has(id: number): boolean {
-    return this.#front?.entries.some((line) => line.id === id) ?? false;
+    return this.#active?.entries.some((line) => line.id === id) ?? false;
   }
 
   /** More lines came below than fit: the window stays where it was. */
   #hold(lines: TimelineEntry[], anchor: number): void {
     const at = lines.findIndex((line) => line.id === anchor);
-    const last = lines.slice(0, at + MOST / 2).findLast(isPlaced);
-    this.#upto = at < 0 ? null : (last?.id ?? null);
+    const last = lines.slice(0, at + ENTRIES_MAX / 2).findLast(hasPosition);
+    this.#lastId = at < 0 ? null : (last?.id ?? null);
     this.#below = [];
-    this.#count = MOST;
+    this.#count = ENTRIES_MAX;
   }
 }

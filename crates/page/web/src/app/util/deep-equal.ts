@@ -2,12 +2,12 @@
 
 type Plain = Record<string, unknown>;
 
-export function isSame(a: unknown, b: unknown): boolean {
+export function deepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
   const names = Object.keys(a);
   return (
     names.length === Object.keys(b).length &&
-    names.every((name) => isSame((a as Plain)[name], (b as Plain)[name]))
+    names.every((name) => deepEqual((a as Plain)[name], (b as Plain)[name]))
   );
 }

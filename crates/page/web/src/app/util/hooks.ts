@@ -2,7 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { ConnectionState } from "../../types";
-import { type Do, doOf, shortcutKey } from "../input/shortcuts";
+import { type Shortcut, shortcutFor, shortcutKey } from "../input/shortcuts";
 
 /** Whether a media query holds. */
 export function useMedia(query: string): boolean {
@@ -18,9 +18,9 @@ export function useMedia(query: string): boolean {
 }
 
 /** Carries out keys that belong to no field. Whatever is open over the page has its own. */
-export function useKeys(carryOut: (what: Do) => void): void {
-  const latest = useRef(carryOut);
-  latest.current = carryOut;
+export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
+  const latest = useRef(runShortcut);
+  latest.current = runShortcut;
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       // While Alt is held, the list shows its numbers.
@@ -28,7 +28,7 @@ export function useKeys(carryOut: (what: Do) => void): void {
       if (event.type === "keyup" || event.defaultPrevented) return;
       if (document.querySelector("dialog[open]")) return;
       const field = event.target instanceof HTMLTextAreaElement ? event.target : null;
-      const what = doOf(event, { isText: field !== null, isEmpty: !field?.value });
+      const what = shortcutFor(event, { isText: field !== null, isEmpty: !field?.value });
       if (!what) return;
       if (what !== "write") event.preventDefault();
       latest.current(what);
@@ -46,7 +46,7 @@ export function useKeys(carryOut: (what: Do) => void): void {
 }
 
 /** Lets the page end above the keyboard of a phone, even if the browser puts that over the page. */
-export function useKeyboard(): void {
+export function useOnScreenKeyboard(): void {
   useEffect(() => {
     const seen = window.visualViewport;
     const fit = () => {
@@ -68,12 +68,12 @@ export function useTick(ms: number, draw: () => void): void {
 }
 
 /** For how long there has been no server. */
-export function useOutage(standing: ConnectionState): number {
+export function useOutage(connectionState: ConnectionState): number {
   const since = useRef<number | null>(null);
-  if (standing === "connected" || "closed" in standing) {
+  if (connectionState === "connected" || "closed" in connectionState) {
     since.current = null;
     return 0;
   }
-  since.current ??= performance.now() - standing.connecting.elapsed_ms;
+  since.current ??= performance.now() - connectionState.connecting.elapsed_ms;
   return performance.now() - since.current;
 }

@@ -17,7 +17,7 @@ export function linkOf(hash: string): Link | null {
 }
 
 /** Whether the link lets somebody in who has no account. */
-export const letsIn = (link: Link | null): link is { join: string } | { own: string } =>
+export const isInvitation = (link: Link | null): link is { join: string } | { own: string } =>
   link !== null && ("join" in link || "own" in link);
 
 /** The link of a room that is open to everybody. */

@@ -18,28 +18,28 @@ const whole = new Intl.DateTimeFormat("en-GB", { dateStyle: "full", timeStyle: "
 const date = (ms: number) => new Date(Math.min(ms, 8.64e15));
 
 /** `16:02`. */
-export const minuteOf = (ms: number) => minute.format(date(ms));
+export const formatTime = (ms: number) => minute.format(date(ms));
 
 /** A number that is the same for all moments of a day: 20261218. */
-export function dateOf(ms: number): number {
+export function dayNumber(ms: number): number {
   const at = date(ms);
   return at.getFullYear() * 10_000 + (at.getMonth() + 1) * 100 + at.getDate();
 }
 
 /** `Friday, 18 December`, with the year if it is another than today's. */
-export function dayOf(ms: number, now: number): string {
+export function formatDay(ms: number, now: number): string {
   const isThisYear = !now || date(ms).getFullYear() === date(now).getFullYear();
   return (isThisYear ? day : dayAndYear).format(date(ms)).replace(/^(\w+) /, "$1, ");
 }
 
 /** All of it, to be shown beside the mouse. */
-export const momentOf = (ms: number) => whole.format(date(ms));
+export const formatDateTime = (ms: number) => whole.format(date(ms));
 
 /** For `<time datetime>`. */
-export const isoOf = (ms: number) => date(ms).toISOString();
+export const formatIso = (ms: number) => date(ms).toISOString();
 
 /** How long something lasts, in its largest unit: `12 s`, `20 min`, `3 h`, `5 days`. */
-export function lasting(ms: number): string {
+export function formatDuration(ms: number): string {
   const whole = (unit: number) => String(Math.floor(ms / unit));
   if (ms < MINUTE) return `${whole(1000)} s`;
   if (ms < HOUR) return `${whole(MINUTE)} min`;

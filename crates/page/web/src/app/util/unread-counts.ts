@@ -3,7 +3,8 @@
 import type { ConversationSummary } from "../../types";
 
 /** Lines that call, in all conversations. */
-export const allCalls = (list: ConversationSummary[]) => list.reduce((sum, entry) => sum + entry.mentions, 0);
+export const totalMentions = (list: ConversationSummary[]) =>
+  list.reduce((sum, entry) => sum + entry.mentions, 0);
 
 /** 100 stands for 100 or more. */
-export const countOf = (lines: number) => (lines < 100 ? String(lines) : "99+");
+export const formatCount = (lines: number) => (lines < 100 ? String(lines) : "99+");

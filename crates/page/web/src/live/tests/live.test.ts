@@ -2,8 +2,8 @@
 
 import { afterAll, expect, test } from "vitest";
 import { type Site, site } from "../../dev/test-site";
-import { type Status, verdictOf } from "../status";
-import { Story } from "../cluster-history";
+import { type Status, summarize } from "../status";
+import { ClusterHistory } from "../cluster-history";
 
 const NAMES = ["s1", "s2", "s3"];
 
@@ -34,27 +34,27 @@ function cluster(...sessions: (number | null)[]): Status[] {
 }
 
 test("one look says whether all is well", () => {
-  const title = (...sessions: (number | null)[]) => verdictOf(cluster(...sessions)).title;
+  const title = (...sessions: (number | null)[]) => summarize(cluster(...sessions)).title;
   expect(title(1, 1, 1)).toBe("All servers are healthy.");
   expect(title(null, 1, 1)).toBe("s1 is down. s2 and s3 are still running.");
   expect(title(null, null, 1)).toBe("s1 and s2 are down. Only s3 is running.");
   expect(title(null, null, null)).toBe("All servers are down.");
   const cut = cluster(1, 1, 1);
   for (const link of cut[1]?.links ?? []) link.state = link.server === "s3" ? "suspect" : "up";
-  expect(verdictOf(cut).title).toBe("s2 and s3 can't reach each other.");
+  expect(summarize(cut).title).toBe("s2 and s3 can't reach each other.");
 });
 
 test("what happened is told, with the people who went on elsewhere", () => {
-  const story = new Story();
+  const clusterHistory = new ClusterHistory();
   for (const [at, all] of [
     cluster(14, 3, 4),
     cluster(null, 3, 4),
     cluster(null, 10, 11),
     cluster(0, 10, 11),
   ].entries()) {
-    story.take(all, 1000 * (at + 1));
+    clusterHistory.update(all, 1000 * (at + 1));
   }
-  expect(story.events.map((event) => event.text)).toEqual([
+  expect(clusterHistory.events.map((event) => event.text)).toEqual([
     "s1 is back up after 2 s.",
     "s1 stopped responding. 14 users were connected to it. They reconnected to s2 and s3 within 1 s.",
   ]);
@@ -65,11 +65,11 @@ test.each([
   ["s3", cluster(null, 3, 2)],
   ["s1 and s2", cluster(1, 4, 0)],
 ])("only the servers that gained people are named: %s", (names, after) => {
-  const story = new Story();
+  const clusterHistory = new ClusterHistory();
   for (const [at, all] of [cluster(2, 3, 0), cluster(null, 3, 0), after].entries()) {
-    story.take(all, 1000 * (at + 1));
+    clusterHistory.update(all, 1000 * (at + 1));
   }
-  expect(story.events.at(-1)?.text).toBe(
+  expect(clusterHistory.events.at(-1)?.text).toBe(
     `s1 stopped responding. 2 users were connected to it. They reconnected to ${names} within 1 s.`,
   );
 });

@@ -3,14 +3,14 @@ import { readFileSync } from "node:fs";
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from "vitest";
 
 import { Machine, initSync } from "../../../machine/chatty_page.js";
-import { browser as real_browser, next_picture } from "../browser-env.js";
+import { browser as real_browser, next_frame } from "../browser-env.js";
 import { Session } from "../session.js";
 import { Browser, type Page } from "../../dev/fake-browser.js";
-import { NO_GUESTS, Servers } from "../../dev/fake-servers.js";
+import { NO_GUESTS, FakeServers } from "../../dev/fake-servers.js";
 
 const [S1, S2] = ["http://127.0.0.1:1", "http://127.0.0.1:2"];
-const look = { count: 20, last: null };
-let servers: Servers;
+const viewport = { count: 20, last: null };
+let servers: FakeServers;
 let browser: Browser;
 
 beforeAll(() => {
@@ -18,7 +18,7 @@ beforeAll(() => {
 });
 
 beforeEach(() => {
-  servers = new Servers();
+  servers = new FakeServers();
   browser = new Browser(servers);
 });
 
@@ -33,26 +33,26 @@ const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: 30_
 async function open(page: Page): Promise<Session> {
   const session = await Session.open({}, page);
   await until(() => {
-    expect(session.show(look).connection).toBe("connected");
-    expect(session.show(look).active?.name).toBe("lobby");
+    expect(session.show(viewport).connection).toBe("connected");
+    expect(session.show(viewport).active?.name).toBe("lobby");
   });
   return session;
 }
 
-function say(session: Session, text: string): void {
+function send_message(session: Session, text: string): void {
   session.act({ set_draft: text });
   session.act("submit");
 }
 
-const said = () => servers.said.map(({ text }) => text);
+const sent = () => servers.sent.map(({ text }) => text);
 
 test("a page goes on at the next server when its own is killed, and says each line once", async () => {
   const session = await open(browser.open(S1));
-  say(session, "one");
-  await until(() => expect(said()).toEqual(["one"]));
+  send_message(session, "one");
+  await until(() => expect(sent()).toEqual(["one"]));
   servers.kill(S1);
-  say(session, "two");
-  await until(() => expect(said()).toEqual(["one", "two"]));
+  send_message(session, "two");
+  await until(() => expect(sent()).toEqual(["one", "two"]));
   expect(servers.opened[0]).toBe(S1);
   expect(servers.opened).toHaveLength(2);
 });
@@ -85,33 +85,33 @@ test("a page whose browser refuses the socket to one server is attached to anoth
 test("a page that is reloaded with its server dead has account, draft and unsent line", async () => {
   const before = browser.open(S1);
   const session = await open(before);
-  const { me } = session.show(look);
+  const { me } = session.show(viewport);
   for (const page of servers.pages) servers.kill(page);
-  say(session, "is anybody there");
+  send_message(session, "is anybody there");
   session.act({ set_draft: "half a sen" });
   const after = browser.open(S1, before);
   servers.dead.delete(S2);
   const again = await open(after);
-  expect(again.show(look)).toMatchObject({ me, active: { draft: "half a sen" } });
-  await until(() => expect(said()).toEqual(["is anybody there"]));
+  expect(again.show(viewport)).toMatchObject({ me, active: { draft: "half a sen" } });
+  await until(() => expect(sent()).toEqual(["is anybody there"]));
 });
 
 test("a line that a server took without an answer stays one line after a reload", async () => {
   servers.answer = false;
   const before = browser.open(S1);
-  say(await open(before), "once");
-  await until(() => expect(said()).toEqual(["once"]));
+  send_message(await open(before), "once");
+  await until(() => expect(sent()).toEqual(["once"]));
   await open(browser.open(S1, before));
-  await until(() => expect(said()).toEqual(["once", "once"]));
-  expect(new Set(servers.said.map(({ mid }) => mid)).size).toBe(1);
+  await until(() => expect(sent()).toEqual(["once", "once"]));
+  expect(new Set(servers.sent.map(({ mid }) => mid)).size).toBe(1);
 });
 
 test("two pages are one person, and each says its own lines", async () => {
   const [one, two] = await Promise.all([open(browser.open(S1)), open(browser.open(S1))]);
-  say(one, "one");
-  say(two, "two");
-  await until(() => expect(said().sort()).toEqual(["one", "two"]));
-  expect(new Set(servers.said.map(({ account }) => account)).size).toBe(1);
+  send_message(one, "one");
+  send_message(two, "two");
+  await until(() => expect(sent().sort()).toEqual(["one", "two"]));
+  expect(new Set(servers.sent.map(({ account }) => account)).size).toBe(1);
 });
 
 test("a page takes over what another left unsaid that is gone", async () => {
@@ -119,11 +119,11 @@ test("a page takes over what another left unsaid that is gone", async () => {
   const sessions = [];
   for (const page of pages) sessions.push(await open(page));
   for (const page of servers.pages) servers.kill(page);
-  sessions.forEach((session, nth) => say(session, String(nth)));
+  sessions.forEach((session, nth) => send_message(session, String(nth)));
   for (const page of pages) page.close();
   servers.dead.clear();
   await open(browser.open(S1));
-  await until(() => expect(said().sort()).toEqual(["0", "1"]));
+  await until(() => expect(sent().sort()).toEqual(["0", "1"]));
 });
 
 test("an account of the cluster that was at this address before makes room for a new one", async () => {
@@ -131,7 +131,7 @@ test("an account of the cluster that was at this address before makes room for a
   await open(before);
   servers.cluster = 2;
   const session = await open(browser.open(S1, before));
-  expect(session.show(look).me).toBe("guest-2");
+  expect(session.show(viewport).me).toBe("guest-2");
 });
 
 test("an invitation counts, too, where the account here is of another cluster", async () => {
@@ -139,15 +139,15 @@ test("an invitation counts, too, where the account here is of another cluster", 
   await open(before);
   [servers.cluster, servers.guests] = [2, false];
   const session = await Session.open({ link: "join/0000" }, browser.open(S1, before));
-  await until(() => expect(session.show(look).me).toBe("guest-2"));
+  await until(() => expect(session.show(viewport).me).toBe("guest-2"));
 });
 
 test("whoever has no account here where no guests come in is sent back to the door", async () => {
   servers.guests = false;
   const session = await Session.open({ name: "ann" }, browser.open(S1));
-  const told: string[] = [];
-  session.onLocked((why) => told.push(why));
-  await until(() => expect(told).toEqual([NO_GUESTS]));
+  const callbacks: string[] = [];
+  session.onLoginRequired((reason) => callbacks.push(reason));
+  await until(() => expect(callbacks).toEqual([NO_GUESTS]));
 });
 
 test("whoever has to log in again finds what he left half said, also if he is refused at first", async () => {
@@ -156,29 +156,29 @@ test("whoever has to log in again finds what he left half said, also if he is re
   const page = browser.open(S1, before);
   servers.locked = true;
   const session = await Session.open({}, page);
-  const locked = () => new Promise((locked) => session.onLocked(locked));
+  const locked = () => new Promise((locked) => session.onLoginRequired(locked));
   await locked();
   [servers.locked, servers.guests] = [false, false];
-  await Promise.all([locked(), session.come({ name: "ann" })]);
+  await Promise.all([locked(), session.signIn({ name: "ann" })]);
   [servers.guests, servers.accounts] = [true, 0];
-  await session.come({ name: "ann" });
-  await until(() => expect(session.show(look).active?.draft).toBe("half a sen"));
+  await session.signIn({ name: "ann" });
+  await until(() => expect(session.show(viewport).active?.draft).toBe("half a sen"));
 });
 
 test("a page that nobody sees knows that after its session began anew", async () => {
   const page = browser.open(S1);
   const session = await open(page);
   const hidden = vi.spyOn(Machine.prototype, "hidden");
-  page.watched?.hidden();
-  await session.come({});
+  page.listener?.hidden();
+  await session.signIn({});
   expect(hidden).toHaveBeenCalledTimes(2);
 });
 
 test("a room is the same one in any spelling, by the browser's own tables", async () => {
   const session = await open(browser.open(S1));
   for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ open_by_name: name });
-  await until(() => expect(session.show(look).active?.name).toBe("Cafe\u0301"));
-  expect(session.show(look).conversations).toHaveLength(2);
+  await until(() => expect(session.show(viewport).active?.name).toBe("Cafe\u0301"));
+  expect(session.show(viewport).conversations).toHaveLength(2);
 });
 
 test("a browser in which storage is forbidden opens the page all the same", async () => {
@@ -197,18 +197,18 @@ test("a page that a browser prepares begins once somebody opens it", async () =>
   for (const name of ["MACHINE", "location", "navigator"]) vi.stubGlobal(name, {});
   const document = Object.assign(new EventTarget(), { prerendering: true });
   vi.stubGlobal("document", document);
-  const told: string[] = [];
+  const callbacks: string[] = [];
   setImmediate(() => {
-    told.push("it is opened");
+    callbacks.push("it is opened");
     document.dispatchEvent(new Event("prerenderingchange"));
   });
-  await real_browser().then(() => told.push("it begins"));
-  expect(told).toEqual(["it is opened", "it begins"]);
+  await real_browser().then(() => callbacks.push("it begins"));
+  expect(callbacks).toEqual(["it is opened", "it begins"]);
 });
 
 test("a page that is hidden just before its next picture draws what is new all the same", async () => {
   vi.stubGlobal("requestAnimationFrame", () => 1);
   vi.stubGlobal("cancelAnimationFrame", () => undefined);
   vi.stubGlobal("document", { hidden: false });
-  await new Promise<void>(next_picture);
+  await new Promise<void>(next_frame);
 });
