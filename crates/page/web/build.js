@@ -1,11 +1,11 @@
 /**
- * Builds the page into ../built: the machine (Rust to wasm), then the TypeScript and all that goes with it.
+ * Builds the web app into ../built: the wasm module from Rust, then the TypeScript, CSS and static files.
  *
- *   node build.js                  all of it
- *   node build.js --page           only the page, with the machine as it is
- *   node build.js --to FOLDER      elsewhere
+ *   node build.js                  build everything
+ *   node build.js --page           reuse the existing wasm module
+ *   node build.js --to FOLDER      write to another folder
  *
- * The same sources and tools give the same files, wherever they are.
+ * The build is reproducible: the same sources and tools produce the same files in any directory.
  */
 
 import { execFileSync } from "node:child_process";
@@ -33,19 +33,19 @@ const wasm = join(machine, "chatty_page_bg.wasm");
 const run = (program, ...how) =>
   execFileSync(program, how, { cwd: root, stdio: ["ignore", "pipe", "inherit"] });
 
-/** Rust to wasm, its cover in JavaScript and its types. */
+/** Compiles the Rust client to wasm, and generates its JavaScript bindings and types. */
 function build_machine() {
   const { target_directory: target } = JSON.parse(
     run("cargo", "metadata", "--format-version", "1", "--no-deps"),
   );
-  // A panic names the source it is in: the same name on every machine.
+  // Panic messages contain source paths. Remap them so that the build is reproducible.
   const cargo = process.env.CARGO_HOME ?? join(homedir(), ".cargo");
   const [registry] = [join(cargo, "registry/src")].flatMap((at) =>
     readdirSync(at).map((name) => join(at, name)),
   );
   const flags = [`--remap-path-prefix=${registry}=.`, `--remap-path-prefix=${root}=.`].join("\x1f");
   const how = "build --locked -p chatty-page --target wasm32-unknown-unknown --profile page".split(" ");
-  // A Rust that has the standard library only as sources: see scripts/page.
+  // Set for toolchains that have only the standard library's sources. See scripts/page.
   const { CHATTY_BUILD_STD: parts } = process.env;
   if (parts) how.push(`-Zbuild-std=${parts}`);
   const env = { ...process.env, CARGO_ENCODED_RUSTFLAGS: flags };
@@ -53,15 +53,15 @@ function build_machine() {
   const built = join(target, "wasm32-unknown-unknown/page/chatty_page.wasm");
   run("wasm-bindgen", "--target", "web", "--out-dir", machine, built);
   rmSync(join(machine, "chatty_page_bg.wasm.d.ts"));
-  // Not -Oz: its code is a tenth shorter, and a tenth longer once it is compressed. What does the same for
-  // different types stands together, so that it compresses well.
+  // Not -Oz: its output is 10% smaller, but 10% larger after compression. Sorting by name puts instances of the same
+  // generic function next to each other, which compresses well.
   const passes = ["vacuum", "optimize-instructions", "remove-unused-brs", "duplicate-function-elimination"];
   const strip = ["reorder-functions-by-name", "strip-debug", "strip-producers", "strip-target-features"];
   const all = [...passes, ...strip].map((pass) => `--${pass}`);
   run(process.execPath, join(here, "node_modules/binaryen/bin/wasm-opt"), ...all, wasm, "-o", wasm);
 }
 
-/** A file's name with a piece of its contents' hash, as in `app-1a2b3c4d.js`. */
+/** Adds a content hash to a file name, as in `app-1a2b3c4d.js`. */
 function hashed(name, contents) {
   const hash = createHash("sha256").update(contents).digest("hex").slice(0, 8);
   return name.replace(/(\.\w+)$/, `-${hash}$1`);
@@ -82,7 +82,7 @@ const common = {
   write: false,
 };
 
-/** A page with its script and its style. */
+/** Builds one HTML page with its script and style sheet. */
 async function build_page(name, machine) {
   const main = `src/${name === "index" ? "app" : name}/main.tsx`;
   const { outputFiles } = await build({
@@ -106,7 +106,7 @@ async function build_page(name, machine) {
   write(`${name}.html`, html.replace("<!-- files -->", tags.join("\n    ")));
 }
 
-/** What the worker keeps: all that a page needs to open, without the big icons; and `/live` for those who open it. */
+/** Builds the service worker with its cache lists: the app's files except the PNG icons, and the files of `/live`. */
 async function build_worker() {
   const files = readdirSync(to)
     .filter((file) => !file.endsWith(".png"))
@@ -128,14 +128,14 @@ async function build_worker() {
   write("worker.js", outputFiles[0].contents);
 }
 
-/** Most compressed bytes of the page. `/live` does not count: it is fetched only if somebody opens it. */
+/** The size budget after brotli. `/live` doesn't count, because it is only fetched when opened. */
 const BYTES_MAX = 275_000;
-/** Distances in steps of 8 bytes: the machine gets shorter by a hundredth, and everything else longer. */
+/** Brotli distance parameters for 8-byte strides. They shrink the wasm by 1%, but make other files larger. */
 const MACHINE = {
   params: { [constants.BROTLI_PARAM_NPOSTFIX]: 3, [constants.BROTLI_PARAM_NDIRECT]: 24 },
 };
 
-/** Puts brotli and gzip beside each file that gets shorter by them: servers give what a browser takes. */
+/** Writes brotli and gzip versions of each compressible file. Servers send whichever the browser accepts. */
 function compress() {
   const sizes = { br: 0, gz: 0 };
   for (const file of readdirSync(to)) {
@@ -158,7 +158,7 @@ function compress() {
 }
 
 if (!options.page) build_machine();
-// Those who work on the page alone take the machine that was built last.
+// With --page and no local wasm build, use the committed one.
 if (!existsSync(wasm)) {
   const built = join(here, "../built");
   const last = readdirSync(built).find((file) => file.endsWith(".wasm"));

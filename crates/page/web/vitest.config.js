@@ -3,9 +3,9 @@ import { defineConfig } from "vitest/config";
 export default defineConfig({
   test: {
     globalSetup: "src/dev/launch-chromium.ts",
-    // This holds on two cores, too: tests in a browser wait half of their time.
+    // Also fine on two cores, because browser tests spend half of their time waiting.
     maxWorkers: 2,
-    // Browsers are slow while much else is going on.
+    // Browsers are slow on a busy machine.
     testTimeout: 60_000,
     hookTimeout: 60_000,
   },

@@ -1,5 +1,5 @@
-// The page: lists, conversation and people side by side if there is room, and over them whatever is open. It draws what
-// the session shows, and keeps only where its person looks.
+// The root component: sidebar, conversation, member list and the open dialog. It renders the session's snapshot and
+// holds only view state.
 
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Action, Snapshot } from "../types";
@@ -22,7 +22,7 @@ import type { ChatSession } from "./chat-session";
 
 interface Props {
   session: ChatSession;
-  /** Forgets the account in this browser. */
+  /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
   /** Whether the user opened the owner's link. They are then asked to name the chat. */
   isNewOwner?: boolean;
@@ -41,7 +41,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   const hasKeys = useMedia("(hover: hover)");
 
   const snapshot = messageWindow.update(timeline.current?.anchor() ?? null);
-  // After a reload no server has told my name yet, so the old one is shown.
+  // After a reload, show the stored nickname until a server reports the current one.
   snapshot.me ||= localSettings.name;
   const { active: conversation, conversations: list, me, connection: connectionState } = snapshot;
   const mentions = totalMentions(list);
@@ -56,14 +56,14 @@ export function App({ session, leave, isNewOwner = false }: Props) {
     },
     [session],
   );
-  // With a keyboard, one goes on writing. Elsewhere the focus would bring one up, over half of the lines.
+  // Only with a hardware keyboard: an on-screen one would cover half of the messages.
   const focusComposer = () => {
     if (hasKeys) composer.current?.focus();
   };
   const go = (to: Action) => {
     setOpen(null);
     act(to);
-    // After the sheet has given the focus back.
+    // Wait until the dialog has restored the focus.
     requestAnimationFrame(focusComposer);
   };
   const run = (text: string) => {
@@ -77,7 +77,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
   useEffect(() => {
     localSettings.name = me;
   }, [me]);
-  // With the first picture, not after it: a change in between would not be drawn.
+  // Subscribe before the first paint, so that no change is missed.
   useLayoutEffect(() => session.onChange(draw), [session]);
   useEffect(focusComposer, [hasKeys]);
   const { name: chatName, is_owner: isOwner } = snapshot.chat;

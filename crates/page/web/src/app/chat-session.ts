@@ -1,4 +1,4 @@
-// What the page needs of a session. The real one talks to the servers; `fake.ts` plays a ship.
+// The interface between the UI and a session. `Session` implements it with real servers, `FakeSession` with fixtures.
 
 import type { Action, AccountState, ChatNotification, ConversationId, Viewport, Snapshot } from "../types";
 
@@ -13,7 +13,7 @@ export interface ChatSession {
   onNotification(then: (notification: ChatNotification) => void): () => void;
 }
 
-/** A text that is the same for the same conversation, and for no other. */
+/** A unique string key for a conversation. */
 export function conversationKey(conversationId: ConversationId): string {
   return "room" in conversationId ? `#${conversationId.room}` : `@${conversationId.person}`;
 }

@@ -1,8 +1,8 @@
-// What this browser keeps about the looks of the page. The session keeps everything of the chat.
+// Per-browser settings in `localStorage`. Chat data is stored by the session, in `session/storage.ts`.
 
 export type Theme = "system" | "light" | "dark";
 
-/** Storage may be forbidden. Then a switch holds until the page is closed. */
+/** The fallback if storage is blocked. Settings then last until the tab is closed. */
 const held = new Map<string, string>();
 
 function read(name: string): string {
@@ -18,11 +18,11 @@ function write(name: string, value: string): void {
   try {
     localStorage.setItem(`chatty.${name}`, value);
   } catch {
-    // It holds until the page is closed.
+    // Storage is blocked, so only `held` has the value.
   }
 }
 
-/** `Firefox on Android`. */
+/** Describes a user agent, such as `Firefox on Android`. */
 export function browserName(agent: string): string {
   const find = (names: [RegExp, string][]) => names.find(([sign]) => sign.test(agent))?.[1];
   const browser = find([
@@ -43,7 +43,7 @@ export function browserName(agent: string): string {
   return `${browser ?? "a browser"}${system ? ` on ${system}` : ""}`;
 }
 
-/** Somebody logged out in another tab, and nobody has logged in since: nothing of his may stay in this one. */
+/** Calls back when the user logs out in another tab, unless someone has logged in since. */
 export function onLogout(then: () => void): void {
   addEventListener("storage", ({ key }) => {
     if (key === "chatty.name" && !localSettings.name) then();
@@ -51,14 +51,14 @@ export function onLogout(then: () => void): void {
 }
 
 export const localSettings = {
-  /** The name that somebody gave when he came; empty if he was never here. */
+  /** The user's last known nickname. Empty if nobody is logged in. */
   get name() {
     return read("name");
   },
   set name(name: string) {
     write("name", name);
   },
-  /** The name of this browser in the list of somebody's devices. Two with the same name count as one. */
+  /** This browser's name in the account's device list. Devices with the same name count as one. */
   get device() {
     if (!read("device"))
       write("device", `${browserName(navigator.userAgent)} ${String(Date.now() % 10_000)}`);
@@ -84,7 +84,7 @@ export const localSettings = {
   },
   set theme(theme: Theme) {
     write("theme", theme);
-    // `theme.js` is told, since only other tabs hear of it by themselves.
+    // Notify `theme.js`. The browser only fires this event in other tabs.
     dispatchEvent(new Event("storage"));
   },
   get hasSound() {

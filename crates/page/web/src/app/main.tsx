@@ -1,4 +1,4 @@
-// Opens the page: a person who was here before sees his room at once, a new one gives a name.
+// The app's entry point. A returning user goes straight to the chat; a new one sees the login screen.
 
 import "./app.css";
 import { render } from "preact";
@@ -16,15 +16,15 @@ import { requestPersistentStorage } from "./auth/password-reminder";
 import { type ResetLink, ResetScreen, resetLinkOf } from "./auth/password-reset";
 import { type ChatSession, conversationKey } from "./chat-session";
 
-/** A person waits at the door until a server has let him in. After this long he is told why none does. */
+/** How long the login screen waits for a connection before the connection errors are shown. */
 const TIMEOUT_MS = 5000;
-/** A link to somebody leads there only within this time. */
+/** How long a link to a user waits for their conversation to be listed. */
 const LIST_MS = 30_000;
 
 let currentSession: Session | undefined;
-/** Whether nobody is in yet, or any more. */
+/** Whether the login or invitation screen is shown. */
 let isAtLogin = false;
-/** Whether guests need an invitation here, as it was when somebody first came to the door. */
+/** Whether guests need an invitation. Fetched when the login screen is first shown. */
 let isInviteOnly: boolean | undefined;
 /** The reset link whose screen is shown. */
 let resetLink = resetLinkOf(location.hash);
@@ -52,12 +52,12 @@ async function begin(signInOptions: SignIn): Promise<Session> {
   return currentSession;
 }
 
-/** Who was here before. */
+/** Resumes the session of a returning user. */
 async function open(): Promise<void> {
   show(await begin({ name: localSettings.name }));
 }
 
-/** Somebody gave a name at the door, perhaps with a password. */
+/** Joins as a guest, or logs in if there is a password. */
 async function signIn(signInOptions: SignIn): Promise<void> {
   const session = await begin(signInOptions);
   const isDecided = () =>
@@ -107,7 +107,7 @@ function showReset({ secret, name }: ResetLink): void {
 const connectionOf = (session: ChatSession): ConnectionState =>
   session.show({ count: 0, last: null }).connection;
 
-/** Why a session is over, if it is. */
+/** Why the session ended, or null if it hasn't. */
 const closeReasonOf = (connectionState: ConnectionState) =>
   connectionState !== "connected" && "closed" in connectionState ? connectionState.closed : null;
 
@@ -115,8 +115,8 @@ function show(session: Session): void {
   isAtLogin = false;
   const link = linkOf(location.hash);
   renderApp(session, link);
-  // The session itself uses invitations, since some doors are shut without one. An invitation stays in the address
-  // until a server has let its person in: he may have to log in first.
+  // The session redeems invitations itself, because it may need one to connect. The link stays in the address bar until
+  // it has connected, since the user may have to log in first.
   if (isInvitation(link)) void until(session, () => connectionOf(session) === "connected").then(takeLink);
   else {
     takeLink();
@@ -129,7 +129,7 @@ function renderApp(session: Session, link: Link | null): void {
   render(<App session={session} leave={() => void leave(session)} isNewOwner={isNewOwner} />, document.body);
 }
 
-/** Forgets here who the person was. */
+/** Logs out and deletes the account's data from this browser. */
 async function leave(session: Session): Promise<void> {
   await session.forget();
   localSettings.name = "";
@@ -142,7 +142,7 @@ async function showLogin(reason = ""): Promise<void> {
   isInviteOnly ??= await areGuestsDisallowed();
   const { hash } = location;
   const link = linkOf(hash);
-  // Another link begins a new form.
+  // The key resets the form when the link changes.
   if (isInvitation(link)) {
     render(
       <InvitationScreen key={hash} {...{ link, isInviteOnly, reason, signIn }} name={localSettings.name} />,
@@ -163,7 +163,7 @@ async function showLogin(reason = ""): Promise<void> {
   );
 }
 
-/** Where the address leads. The link is taken out of it, so that no secret stays there. */
+/** Returns the link in the address bar and removes it, because it may contain a secret. */
 function takeLink(): Link | null {
   const link = linkOf(location.hash);
   history.replaceState(history.state, "", location.pathname);
@@ -179,13 +179,13 @@ async function follow(session: ChatSession, link: Link): Promise<void> {
     if (isListed()) session.act({ open: link });
     return;
   }
-  // Commands are not understood before the first conversation is there.
+  // Commands only work once the first conversation is open.
   await until(session, () => snapshot().active !== null);
   if ("room" in link) session.act({ open_by_name: link.room });
   else session.act({ run_command: "own" in link ? `/own ${link.own}` : `/accept ${link.join}` });
 }
 
-/** Waits until that is so, or for that long. */
+/** Resolves when `predicate` holds, or after `ms`. */
 function until(session: ChatSession, predicate: () => boolean, ms?: number): Promise<void> {
   return new Promise((resolve) => {
     const stop = session.onChange(() => predicate() && end());
@@ -211,7 +211,7 @@ else void showLogin();
 onLogout(() => {
   if (currentSession && !isAtLogin) void leave(currentSession);
 });
-// A link that is opened while this page is open.
+// Handle links that are opened in this tab.
 addEventListener("hashchange", () => {
   if (resetLink || resetLinkOf(location.hash)) {
     location.reload();

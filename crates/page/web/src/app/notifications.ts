@@ -1,4 +1,4 @@
-// How the page calls somebody who looks elsewhere: title, icon, notification, sound.
+// Notifications for mentions and direct messages: tab title, favicon, system notification and sound.
 
 import type { NotificationData } from "../service-worker/notification-data";
 import type { ChatNotification, ConversationId } from "../types";
@@ -7,18 +7,18 @@ import { formatCount } from "./util/unread-counts";
 import { localSettings } from "./local-settings";
 import { conversationKey } from "./chat-session";
 
-/** Time between two notifications, as in the terminal. */
+/** The minimum time between notifications, as in the terminal client. */
 const MIN_INTERVAL_MS = 2000;
-/** Most letters of a text in a notification. */
+/** The most characters of a message that a notification shows. */
 const BODY_LENGTH_MAX = 200;
 
-/** Shows in the window's title and icon how many lines call. */
+/** Shows the number of unread mentions in the tab's title and favicon. */
 export function showMentionCount(mentions: number, where: string, chat: string | null): void {
   document.title = `${mentions ? `(${formatCount(mentions)}) ` : ""}${where ? `${where} · ` : ""}${chat ?? "chatty"}`;
   const icon = document.querySelector<HTMLLinkElement>('link[rel="icon"]');
   const wanted = mentions ? "/icon-calls.svg" : "/icon.svg";
   if (icon && icon.getAttribute("href") !== wanted) icon.setAttribute("href", wanted);
-  // On the icon of the installed page.
+  // The icon badge of the installed app.
   if ("setAppBadge" in navigator) navigator.setAppBadge(mentions).catch(() => undefined);
 }
 
@@ -29,11 +29,11 @@ export const mayNotify = () =>
   Notification.permission === "granted" &&
   !localSettings.hasDisabledNotifications;
 
-/** Whether the person was never asked. */
+/** Whether the user has never been asked about notifications. */
 export const shouldOfferNotifications = () =>
   "Notification" in window && Notification.permission === "default" && !localSettings.wasAskedToNotify;
 
-/** Asks whether the page may notify. Only after a click: browsers hold it against a page that asks unasked. */
+/** Requests permission to notify. Call it only after a click: browsers penalize unprompted requests. */
 export async function askToNotify(): Promise<boolean> {
   localSettings.wasAskedToNotify = true;
   return "Notification" in window && (await Notification.requestPermission()) === "granted";
@@ -41,7 +41,7 @@ export async function askToNotify(): Promise<boolean> {
 
 let last = -MIN_INTERVAL_MS;
 
-/** Calls, once in two seconds. `go` leads there when the notification is clicked. */
+/** Notifies the user, at most once per `MIN_INTERVAL_MS`. A click on the notification calls `go`. */
 export function notify(message: ChatNotification, go: (conversationId: ConversationId) => void): void {
   const shouldNotify = mayNotify() && !(document.visibilityState === "visible" && document.hasFocus());
   const now = performance.now();
@@ -53,7 +53,7 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
   const options = {
     body: message.text.slice(0, BODY_LENGTH_MAX),
     tag: conversationKey(message.conversation),
-    // Otherwise it silently replaces the notification before, if that is still there.
+    // Otherwise it would silently replace an earlier notification with the same tag.
     renotify: true,
     icon: "/icon-192.png",
   };
@@ -65,7 +65,7 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
       go(message.conversation);
     };
   } catch {
-    // On Android only the service worker can notify. On a click it tells the session, or opens a page.
+    // On Android only the service worker can notify. It forwards a click to the session, or opens a new tab.
     const link =
       "room" in message.conversation ? linkTo(message.name) : linkToPerson(message.conversation.person);
     const data: NotificationData = { go: message.conversation, link };
@@ -75,9 +75,9 @@ export function notify(message: ChatNotification, go: (conversationId: Conversat
 
 let audio: AudioContext | undefined;
 
-/** Two short notes. */
+/** Plays two short notes. */
 export function playSound(): void {
-  // Browsers let a page sound only after a click. Notes from before would wait for it, and all sound at once.
+  // Browsers suspend audio until the first click. Discard queued notes, or they would all play at once.
   if (audio?.state === "suspended") {
     void audio.close();
     audio = undefined;

@@ -1,4 +1,4 @@
-// What the fake session tells beside the conversations: devices, the people of the cluster, its rooms.
+// Fixtures for the fake session: devices, users and rooms.
 
 import type { DeviceSummary, DirectoryRoom, RoomSummary, UserSummary } from "../types";
 import { MINUTE, NOW } from "./conversation-fixtures";

@@ -1,18 +1,18 @@
-// The ship of the fake session: who is on it, and what was said.
+// Fixtures for the fake session: the conversations of a ship's crew.
 
 import type { ConversationId, TimelineEntry, Member, TextSpan } from "../types";
 
 export const NOW = new Date(2026, 11, 18, 17, 34).getTime();
 export const MINUTE = 60_000;
 
-/** A conversation as the fake keeps it. */
+/** A conversation's state in the fake session. */
 export interface FakeConversation {
   conversationId: ConversationId;
   name: string;
   topic: string;
   pins: number;
   lines: TimelineEntry[];
-  /** Lines that must be fetched before they are shown. */
+  /** Older entries that haven't been loaded yet. */
   unloaded: TimelineEntry[];
   people: Member[];
   draft: string;
@@ -20,9 +20,9 @@ export interface FakeConversation {
   mentions: number;
   isMuted: boolean;
   isLoading: boolean;
-  /** Whether only people who were let in can read there. */
+  /** Whether it is a private room. */
   isPrivate: boolean;
-  /** Why nothing can be said there; null: it can. */
+  /** Why the user can't post, or null if they can. */
   readOnlyReason: string | null;
 }
 
@@ -31,7 +31,7 @@ export const person = (nick: string): ConversationId => ({ person: `account-${ni
 
 let lastId = 0;
 
-/** A line that is safe on the servers. */
+/** Makes a replicated timeline entry. */
 export function line(
   kind: TimelineEntry["kind"],
   nick: string,
@@ -51,7 +51,7 @@ export function line(
   };
 }
 
-/** Roughly what the view makes of a text. */
+/** Approximates how the view splits a text into spans. */
 export function spansOf(text: string): TextSpan[] {
   const pieces =
     /```\n([^]*?)\n```|`([^`\n]+)`|(https?:\/\/[^\s),]*[\w/])|(@?bosun\b)|(@(?:cook|radio|skipper|engineer)\b)/g;
@@ -113,7 +113,7 @@ export function place(
 
 const first = (line: TimelineEntry): TimelineEntry => ({ ...line, is_first_unread: true });
 
-/** The ship as it is at half past five. */
+/** The initial conversations, as of `NOW`. */
 export function sampleConversations(): FakeConversation[] {
   const forecast =
     "New forecast, more at https://example.org/gale:```\n18:00  SW 6, sea 3 m\n00:00  SW 7 to 8, sea 4 m\n06:00  W 5, falling\n```";
@@ -192,7 +192,7 @@ const ENGINE = [
   "They are in the galley. Do not ask.",
 ];
 
-/** Older lines than all others, each with its number in it. */
+/** Makes numbered messages that are older than all others. */
 export function olderMessages(count: number): TimelineEntry[] {
   const who = ["skipper", "engineer", "radio", "cook", "mate"];
   return Array.from({ length: count }, (_, n) => {

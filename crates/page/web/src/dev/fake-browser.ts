@@ -1,4 +1,4 @@
-/** A browser in a few lines: its pages share a database and locks, and end like real ones. */
+/** A fake browser for the session tests. Its tabs share a database and locks, which they release when closed. */
 
 import { IDBFactory } from "fake-indexeddb";
 
@@ -7,7 +7,7 @@ import type { FakeServers } from "./fake-servers.js";
 
 type Held = (lock: Lock | null) => unknown;
 
-/** Locks, which are given in the order in which they were asked for. */
+/** A fake of the Web Locks API. Locks are granted in request order. */
 class Locks {
   readonly #held = new Map<string, Promise<unknown>>();
 
@@ -38,7 +38,7 @@ export class Browser {
     this.#servers = servers;
   }
 
-  /** Opens a page; `before` is the one that is reloaded by that. */
+  /** Opens a tab. If `before` is given, this is a reload of that tab. */
   open(origin: string, before?: Page): Page {
     before?.close();
     return new Page(
@@ -78,7 +78,7 @@ export class Page implements BrowserEnv {
     });
     this.database = {
       open: (name: string, version: number) => {
-        // A closed page gets no answer.
+        // A closed tab's request never completes.
         if (!this.#is_open) return {};
         const opening = database.open(name, version);
         opening.addEventListener("success", () => this.#databases.push(opening.result));

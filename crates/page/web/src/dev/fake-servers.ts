@@ -1,8 +1,8 @@
-/** Servers in a few lines. They speak the part of docs/protocol.md that a page needs, and keep what is said. */
+/** Fake servers for the session tests. They implement a subset of the client protocol, and record messages. */
 
 import { createHash } from "node:crypto";
 
-/** Writes as postcard does. */
+/** Encodes the postcard format. */
 class Writer {
   readonly #bytes: number[] = [];
 
@@ -32,7 +32,7 @@ class Writer {
   }
 }
 
-/** Reads the same. */
+/** Decodes the postcard format. */
 class Reader {
   readonly #bytes: Uint8Array;
   #at = 0;
@@ -59,16 +59,16 @@ class Reader {
   }
 }
 
-/** Why a server refuses an account of another cluster, in the server's own words. */
+/** The error for a token from another cluster. */
 const WRONG_CLUSTER =
   "the account's token is not of this cluster; remove the identity file or choose another";
 
-/** Why a server refuses somebody without an account, if it does. */
+/** The error for a guest where guests are not allowed. */
 export const NO_GUESTS = "guests are not allowed";
 
 const id = (nth: number) => new Uint8Array(16).fill(nth);
 
-/** Makes all spellings of a name the same. */
+/** A room's ID: the UUIDv5 of its normalized name. */
 function room_of(name: string): Uint8Array {
   const space = Buffer.from("5d6f1c0e8f434b6a9a553c1f7d1021b8", "hex");
   const hash = createHash("sha1")
@@ -82,26 +82,26 @@ function room_of(name: string): Uint8Array {
 }
 
 export class FakeServers {
-  /** Their pages. */
+  /** The servers' web addresses. */
   readonly pages = ["http://127.0.0.1:1", "http://127.0.0.1:2", "http://127.0.0.1:3"];
   readonly dead = new Set<string>();
   /** Where connections were opened, in order. */
   readonly opened: string[] = [];
-  /** Lines, each with its author's id for it. */
+  /** The messages received, each with its client-generated ID. */
   readonly sent: { text: string; mid: string; account: number }[] = [];
-  /** Whether they answer messages. */
+  /** Whether messages are acknowledged. */
   answer = true;
-  /** Whether somebody without an account may come in. */
+  /** Whether guests are allowed. */
   guests = true;
   /** Accounts of other clusters are refused. */
   cluster = 1;
-  /** Whether accounts want their password again. */
+  /** Whether existing tokens are rejected, so that users must log in again. */
   locked = false;
-  /** How many there are. */
+  /** The number of accounts. */
   accounts = 0;
   readonly #sockets = new Set<FakeSocket>();
 
-  /** All processes of that server end. */
+  /** Takes a server down and closes its connections. */
   kill(page: string): void {
     this.dead.add(page);
     for (const socket of this.#sockets) if (socket.page === page) socket.close();
@@ -122,7 +122,7 @@ export class FakeServers {
     return socket as unknown as WebSocket;
   }
 
-  /** The answers to one request. */
+  /** Returns the responses to one request. */
   handle(socket: FakeSocket, kind: number, body: Reader): Uint8Array[] {
     if (kind === 1) {
       body.number();
@@ -146,7 +146,7 @@ export class FakeServers {
       return [welcome.bytes(token).number(0).number(0).number(0).frame(1)];
     }
     const request = body.number();
-    // Of all that came after the first release, pages use only the invitation before they are let in.
+    // Of the requests added after the first release, only the invitation is sent before attaching.
     if (kind === 19 && socket.account === 0) {
       socket.is_invited = true;
       return [];
@@ -170,7 +170,7 @@ export class FakeServers {
   }
 }
 
-/** The part of a WebSocket that a page uses. */
+/** The part of the WebSocket API that the app uses. */
 class FakeSocket {
   readonly OPEN = 1;
   readyState = 0;

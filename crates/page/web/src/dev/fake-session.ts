@@ -1,5 +1,5 @@
-// A session without a server, for development and tests: the ship of `ship.ts`. Nobody aboard answers. It behaves like
-// the view, as far as a page can tell.
+// A fake session for development and UI tests. It imitates the view with the data in `conversation-fixtures.ts`, and
+// needs no server.
 
 import type {
   Action,
@@ -31,7 +31,7 @@ import {
 import { users, rooms, devices, directory } from "./account-fixtures";
 import { type ChatSession, conversationKey } from "../app/chat-session";
 
-/** How many older lines come at once. */
+/** How many older entries are loaded at a time. */
 const PAGE = 50;
 const COMMANDS = [
   "/me",
@@ -49,14 +49,14 @@ const COMMANDS = [
 ];
 
 export interface Options {
-  /** How many older lines `deck` has, which are fetched when one scrolls up. */
+  /** How many older messages `deck` has. They are loaded as the user scrolls up. */
   history?: number;
-  /** How long a server takes. */
+  /** The simulated latency, in milliseconds. */
   delay?: number;
 }
 
 export class FakeSession implements ChatSession {
-  /** All that the page did, in order. */
+  /** Every action that the UI sent, in order. */
   readonly sentActions: Action[] = [];
   connectionState: ConnectionState = "connected";
   servers = [
@@ -65,7 +65,7 @@ export class FakeSession implements ChatSession {
     { name: "s3", is_up: true, is_current: false },
   ];
   me = "bosun";
-  /** Why nothing can be said; empty: it can. */
+  /** If not empty, messages are rejected with this reason. */
   rejection = "";
   role: Role = "member";
   chat: ChatSummary = { name: null, is_owner: false, can_invite: false };
@@ -120,7 +120,7 @@ export class FakeSession implements ChatSession {
     } else if ("run_command" in act) this.#execute(act.run_command);
     else if ("account" in act) this.#handleAccountAction(act.account);
     else if ("open" in act) {
-      // One can go to anybody who is seen, even if nothing was said to him yet.
+      // A direct conversation can be opened before it has any messages.
       if ("person" in act.open && !this.place(act.open)) this.#find(act.open.person.replace("account-", "@"));
       else this.#go(this.place(act.open));
     } else if ("open_by_name" in act) this.#find(act.open_by_name);
@@ -186,9 +186,9 @@ export class FakeSession implements ChatSession {
     return () => this.#notificationListeners.delete(then);
   }
 
-  // What happens on the ship.
+  // Methods with which tests simulate events.
 
-  /** Somebody says something. */
+  /** Delivers a message from another user. */
   receive(nick: string, text: string, conversationId: ConversationId = room("deck")): void {
     const place = this.place(conversationId);
     if (!place) return;
@@ -204,7 +204,7 @@ export class FakeSession implements ChatSession {
     this.changed();
   }
 
-  /** Puts a line of any kind into the conversation in front. */
+  /** Appends an entry to the active conversation. */
   put(line: TimelineEntry): void {
     this.#active?.lines.push(line);
     this.changed();
@@ -216,7 +216,7 @@ export class FakeSession implements ChatSession {
     );
   }
 
-  /** Tells the page of a change, once for all that happens now. */
+  /** Notifies the UI of a change, at most once per frame. */
   changed(): void {
     if (this.#isChangePending) return;
     this.#isChangePending = true;
@@ -277,7 +277,7 @@ export class FakeSession implements ChatSession {
     }, this.#delay);
   }
 
-  /** Fetches older lines until the first new one is here. */
+  /** Loads older entries up to the first unread one. */
   #toFirstUnread(): void {
     this.#seeksNew = this.#active?.unloaded.some((line) => line.is_first_unread) ?? false;
     if (this.#seeksNew) this.#older();
@@ -291,7 +291,7 @@ export class FakeSession implements ChatSession {
     if (!this.#execute(draft)) conversation.draft = draft;
   }
 
-  /** Says it, or carries it out. Returns whether it was understood. */
+  /** Sends a message or runs a command. Returns false for an unknown command. */
   #execute(draft: string): boolean {
     const conversation = this.#active;
     if (!conversation) return true;
@@ -369,7 +369,7 @@ export class FakeSession implements ChatSession {
     accountState.invitations.unshift(created);
   }
 
-  /** The cluster belongs to the person at this page. */
+  /** Makes the current user the owner. */
   own(): void {
     Object.assign(this.#accountState, {
       is_owner: true,

@@ -1,5 +1,5 @@
-// Draws the icons in `static/` from the mark: `node src/dev/generate-icons.mjs`, with `chromium` on the PATH.
-// Those kept there were taken down to 16 colours, of 4 bits each, which keeps them short.
+// Generates the icons in `static/`. Run `node src/dev/generate-icons.mjs` with `chromium` on the PATH. The committed
+// PNGs were then reduced to 16 colors (4 bits per pixel) to make them smaller.
 
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -8,11 +8,11 @@ import { chromium } from "playwright-core";
 
 const folder = new URL("../../static/", import.meta.url);
 const ACCENT = "#00807c";
-/** On dark and on light tabs. */
+/** Legible on both dark and light tabs. */
 const TAB = "#159a96";
 const CALL = "#e5502b";
 
-/** The mark in a square of 64: three servers, each linked to the others. `free` is the margin around it. */
+/** The logo in a 64 × 64 square: three connected servers. `free` is the margin. */
 function mark({ free, size, colour, call = "", ground = "" }) {
   const dots = [
     [32, 14],
@@ -34,7 +34,7 @@ write(
   mark({ free: 0, size: 13, colour: TAB, call: `<circle cx="45" cy="45" r="19" fill="${CALL}"/>` }),
 );
 
-// An installed page's icon is cut to a circle or a square by the system: all that matters is in the middle.
+// Systems crop an installed app's icon to a circle or square, so the logo stays in the center.
 const ground = `<rect x="-18" y="-18" width="100" height="100" fill="${ACCENT}"/>`;
 const app = mark({ free: 18, size: 11, colour: "white", ground });
 const browser = await chromium.launch({

@@ -1,12 +1,12 @@
-// Headless Chromium for the tests: one browser for each file that runs at the same time, since windows of the same
-// browser may take the focus from each other. The next file reuses it.
+// Vitest's global setup: launches one headless Chromium per worker, because windows of the same browser can steal each
+// other's focus. Test files reuse the browsers.
 
 import { execFileSync } from "node:child_process";
 import { chromium } from "playwright-core";
 
 declare module "vitest" {
   interface ProvidedContext {
-    /** The address at which each browser is driven. */
+    /** Each browser's WebSocket endpoint. */
     browsers: string[];
   }
 }
@@ -16,7 +16,7 @@ interface Tests {
   provide(name: "browsers", addresses: string[]): void;
 }
 
-/** Starts them before the first test. Returns what ends them after the last one. */
+/** Launches the browsers, and returns a function that closes them. */
 export default async function start(tests: Tests): Promise<() => Promise<unknown>> {
   const found = process.env.CHROMIUM ?? execFileSync("which", ["chromium"], { encoding: "utf8" }).trim();
   const args = [

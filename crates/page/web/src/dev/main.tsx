@@ -1,4 +1,4 @@
-// The page with the ship of `fake.ts`, for development: `?scene=` chooses what happens on it.
+// The development entry point: the app with a fake session. `?scene=` selects the initial state.
 
 import "../app/app.css";
 import { render } from "preact";

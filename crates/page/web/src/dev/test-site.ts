@@ -1,5 +1,5 @@
-// The page in headless Chromium, with the ship of `fake.ts` for a server, and under the strict policy that the real
-// server sends.
+// Serves the app with a fake session, under the real server's content security policy, and opens it in headless
+// Chromium.
 
 import { readFile } from "node:fs/promises";
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from "node:http";
@@ -24,29 +24,26 @@ const TYPES: Record<string, string> = {
   ".webmanifest": "application/manifest+json",
 };
 
-/** The window, unless a test says otherwise. */
+/** The default viewport. */
 const DESK = { width: 1280, height: 800 };
 
-/** How a page is opened. Anything but size and colours needs a browser profile of its own. */
+/** Options for opening a page. Any option except viewport and color scheme needs a new browser context. */
 type Options = BrowserContextOptions & { viewport?: ViewportSize; colorScheme?: "light" | "dark" };
 
 export interface Site {
   address: string;
-  /**
-   * Opens a page. Whatever is wrong in its console is an error of the test. It may reuse the page that was opened
-   * before.
-   */
+  /** Opens a page, reusing the previous one if possible. Console errors are collected in `complaints`. */
   open(path?: string, options?: Options): Promise<Page>;
-  /** Answers that path from now on, by what stands behind it; null: the connection is cut. */
+  /** Handles requests for `path`. `body` gets the query string, and returns null to drop the connection. */
   answer(path: string, body: (query: string) => string | null): void;
-  /** Closes the pages that had a profile of their own, or all: the next test must not get one that hangs. */
+  /** Closes the pages that have their own context, or all pages, so that the next test can't get a hung one. */
   leave(what: "own" | "all"): Promise<void>;
-  /** What pages complained of. */
+  /** Console errors and uncaught exceptions. */
   complaints: string[];
   close(): Promise<void>;
 }
 
-/** Builds `entry` as the script of `html`, and serves it on this machine. */
+/** Bundles `entry` as the script of `html`, and serves it on loopback. */
 export async function site(entry = "src/dev/main.tsx", html = "index.html"): Promise<Site> {
   const script = html.replace(".html", "").replace("index", "app");
   const built = await build({
@@ -79,7 +76,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
     response
       .writeHead(200, {
         "access-control-allow-origin": "*",
-        // The files do not change while the tests run, so the next test has them without asking.
+        // Static files don't change during a run, so the next test can use the cache.
         "cache-control": said === undefined ? "max-age=3600" : "no-store",
         "content-type": TYPES[extname(path) || ".html"] ?? "text/plain",
         "content-security-policy": POLICY,
@@ -93,19 +90,19 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
   const browser = await chromium.connect(inject("browsers")[nth] ?? "");
   const complaints: string[] = [];
   const newPage = async (options: BrowserContextOptions) => {
-    // No test waits until a drawer has slid in.
+    // Disable animations, so that tests don't wait for them.
     const page = await browser.newPage({ reducedMotion: "reduce", ...options });
     page.on("console", (said) => said.type() === "error" && complaints.push(said.text()));
     page.on("pageerror", (error) => complaints.push(String(error)));
     return page;
   };
   let shared: Page | undefined;
-  /** The page of the test before, as if it were new: a really new one would need a profile and a process. */
+  /** Resets and reuses the previous test's page. A new one would need a new context and process. */
   const samePage = async (viewport: ViewportSize, colorScheme: "light" | "dark") => {
     if (shared) {
       await shared.evaluate(() => {
         localStorage.clear();
-        // Whatever still runs there can keep nothing more.
+        // Stop the old page from storing anything else.
         Storage.prototype.setItem = () => undefined;
       });
       await shared.goto("about:blank");
@@ -125,7 +122,7 @@ export async function site(entry = "src/dev/main.tsx", html = "index.html"): Pro
         ? newPage({ viewport, colorScheme, ...others })
         : samePage(viewport, colorScheme));
       await page.goto(addressOf(server) + path);
-      // Keys work from the first picture on.
+      // Keyboard handlers are installed by the first frame.
       await page.evaluate(
         () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
       );

@@ -1,17 +1,17 @@
-// The servers, what links them, and the people around each.
+// The SVG diagram of the servers, their links and their users.
 
 import { type Status, isUp, linkOf, namesOf, pairsOf, formatUsers } from "./status";
 
 const WIDTH = 520;
 const RADIUS = 25;
-/** Most dots around a server: each is a person, or several if there are many. */
+/** The most dots around a server. Each stands for one user, or for several if there are many. */
 const DOTS = 26;
 
 interface Position {
   status: Status;
   x: number;
   y: number;
-  /** The direction away from the middle of the picture, in radians. */
+  /** The direction away from the diagram's center, in radians. */
   out: number;
 }
 
@@ -22,7 +22,7 @@ export function ClusterDiagram({ all }: { all: Status[] }) {
   });
   const down = all.filter((one) => !isUp(one));
   const heights = positions.map((position) => position.y);
-  // With room for the names above and below.
+  // Leave space for the labels above and below.
   const top = Math.min(...heights) - RADIUS - 56;
   const height = Math.max(...heights) + RADIUS + 60 - top;
   const words = down.length ? `${namesOf(down)} down` : `${namesOf(all)}, all up`;
@@ -65,7 +65,7 @@ function Line({ a, b, hasTime }: { a: Position; b: Position; hasTime: boolean })
 function Server({ position: { status, x, y, out }, each }: { position: Position; each: number }) {
   const count = status.sessions ?? 0;
   const dots = Array.from({ length: Math.ceil(count / each) }, (_, at) => {
-    // The dots begin at the outer side, so that the links stay free.
+    // Start on the outer side, so that the dots don't cover the links.
     const turn = out + (at % 2 ? 1 : -1) * Math.ceil(at / 2) * 0.19;
     return (
       <circle

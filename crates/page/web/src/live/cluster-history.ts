@@ -1,4 +1,4 @@
-// What happened since the page was opened, told from what changed between two answers.
+// The event log and message rate since the page was opened, derived from successive status responses.
 
 import { formatDuration } from "../app/util/time-format";
 import {
@@ -12,11 +12,11 @@ import {
   sessionCount,
 } from "./status";
 
-/** Most events that are remembered. */
+/** The most events that are kept. */
 const EVENTS = 50;
-/** Seconds that the bars show. */
+/** How many seconds the bar chart shows. */
 export const SECONDS = 90;
-/** Somebody who has not come back within this time went home. */
+/** Users who haven't reconnected within this time are assumed to have left. */
 const RETURN_MS = 60_000;
 
 export interface Event {
@@ -26,7 +26,7 @@ export interface Event {
   isBad: boolean;
 }
 
-/** One second: how many messages there were, and whether all servers answered. */
+/** One sample: the message rate, and whether all servers were up. */
 export interface Second {
   messages: number;
   areAllUp: boolean;
@@ -34,20 +34,20 @@ export interface Second {
 
 export class ClusterHistory {
   all: Status[] = [];
-  /** Since when nobody answers; 0: somebody does. */
+  /** When the last server became unreachable, or 0 if one is reachable. */
   lostAt = 0;
   /** Newest first. */
   events: Event[] = [];
   /** Newest last. */
   seconds: Second[] = [];
-  /** Since when each server is down. */
+  /** When each server went down, or 0 if it was down from the start. */
   readonly downSince = new Map<string, number>();
   #lastId = 0;
   #lastSampleAt = 0;
-  /** The people who were on a server when it went, until as many are connected again. */
+  /** The latest outage that disconnected users, until as many are connected again. */
   #lost: { event: Event; server: string; before: Status[] } | null = null;
 
-  /** Takes in an answer. */
+  /** Records a status response. */
   update(all: Status[], now: number): void {
     this.lostAt = 0;
     const before = new Map(this.all.map((one) => [one.server, one]));
@@ -64,7 +64,7 @@ export class ClusterHistory {
     this.#recordReconnects(now);
   }
 
-  /** Nobody answers: the page's own server is gone, and nothing is known of the others. */
+  /** Records that no server responds. This page's own server is marked as down; the others' state is unknown. */
   markUnreachable(server: string, now: number): void {
     if (this.lostAt) return;
     const gone = (one: Status): Status => ({ server, address: one.address, state: "down" });
@@ -105,11 +105,11 @@ export class ClusterHistory {
     else this.#add(`${names} can't reach each other.`, now, true);
   }
 
-  /** Tells once all who were on a dead server are somewhere else. */
+  /** Extends the outage's event once its users have reconnected. */
   #recordReconnects(now: number) {
     if (!this.#lost) return;
     const { event, server: lost, before } = this.#lost;
-    // If the lost server is back already, it started with nobody.
+    // If the failed server is already back, it restarted without users.
     const had = ({ server }: Status) =>
       server === lost ? 0 : sessionCount(before.filter((one) => one.server === server));
     const gained = this.all.filter((one) => (one.sessions ?? 0) > had(one));

@@ -1,12 +1,11 @@
-// The cluster, for those who run it: one look says whether all is well, and what happened when it was not. It only
-// shows.
+// The read-only dashboard for operators: cluster health, servers, message rate and recent events.
 
 import { formatDuration } from "../app/util/time-format";
 import { ClusterDiagram } from "./cluster-diagram";
 import { type Status, isUp, summarize } from "./status";
 import { SECONDS, type ClusterHistory } from "./cluster-history";
 
-/** Certificates that end sooner than this are mentioned. */
+/** A warning is shown for certificates that expire within this many days. */
 const CERTIFICATE_DAYS = 30;
 
 const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "medium" });

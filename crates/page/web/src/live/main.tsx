@@ -1,4 +1,4 @@
-// The page of the cluster. It asks each second.
+// The entry point of `/live`. It polls the cluster's status every second.
 
 import "./live.css";
 import { render } from "preact";
@@ -31,7 +31,7 @@ function again(): void {
   });
 }
 
-// Another link, opened where this page is.
+// A link with another access key was opened in this tab.
 addEventListener("hashchange", () => {
   location.reload();
 });

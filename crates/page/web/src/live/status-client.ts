@@ -1,9 +1,9 @@
-// Whom the page asks: its own server first, and the others when that is gone. So a killed server is seen at once, even
-// if it is this page's own. On another computer, the pass from the link is shown to them.
+// Fetches the cluster's status from this page's own server, and falls back to the others, so that an outage of any
+// server shows at once. Requests from another computer need the access key in the link.
 
 import type { Status } from "./status";
 
-/** How long to wait for a server, which itself waits for others that do not answer. */
+/** The request timeout. It allows for the server's own wait for unresponsive peers. */
 const TIMEOUT_MS = 3000;
 const CLUSTER_KEY = "chatty.cluster";
 const ACCESS_KEY = "chatty.live";
@@ -13,20 +13,20 @@ interface Cluster {
   pages: string[];
 }
 
-/** Not everybody may see this. The message says how to get access. */
+/** The server denied access. The message says how to get it. */
 export class AccessDenied extends Error {}
 
 export class StatusClient {
-  /** This page's own server. */
+  /** The name of this page's own server. */
   name = "";
   #pages: string[] = [];
   #accessKey = "";
 
-  /** Learns the pages of the other servers, or takes those that were kept last time. */
+  /** Fetches the other servers' addresses, or falls back to the stored ones. */
   async begin(): Promise<void> {
     this.#accessKey = location.hash.slice(1) || read(ACCESS_KEY);
     write(ACCESS_KEY, this.#accessKey);
-    // The pass must stand in no address that is shown or passed on.
+    // Remove the access key from the address bar, so that it isn't shown or shared.
     history.replaceState(null, "", location.pathname);
     const cluster = await ask("/cluster.json").catch(
       () => JSON.parse(read(CLUSTER_KEY) || "null") as unknown,
@@ -36,7 +36,7 @@ export class StatusClient {
     this.#setCluster(cluster as Cluster);
   }
 
-  /** What the servers tell; null if none answers this page. */
+  /** Returns the status of all servers, or null if none responds. */
   async ask(): Promise<Status[] | null> {
     const query = this.#accessKey && `?key=${this.#accessKey}`;
     for (const page of ["", ...this.#pages]) {
@@ -68,7 +68,7 @@ function write(name: string, value: string): void {
   try {
     localStorage.setItem(name, value);
   } catch {
-    // Storage is forbidden: it is known until the page is closed.
+    // Storage is blocked, so the value lasts until the tab is closed.
   }
 }
 

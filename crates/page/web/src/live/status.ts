@@ -1,4 +1,4 @@
-// What the servers tell of themselves: the JSON of `chatty status`, as in docs/client.md.
+// Types and summaries for the servers' status, which is the JSON that `chatty status` prints.
 
 export interface Link {
   server: string;
@@ -12,7 +12,7 @@ export interface Room {
   messages: number;
 }
 
-/** A server. If it is down, there are only name, address, state and reason. */
+/** A server's status. If it is down, only its name, address, state and reason are present. */
 export interface Status {
   server: string;
   address: string;
@@ -29,14 +29,14 @@ export interface Status {
 
 export const isUp = (status: Status) => status.state !== "down";
 
-/** The people on all servers. */
+/** The number of sessions on all servers. */
 export const sessionCount = (all: Status[]) => all.reduce((sum, one) => sum + (one.sessions ?? 0), 0);
 
-/** How many messages there are, by the server that has most of them. */
+/** The message count of the server that has the most. */
 export const messageCount = (all: Status[]) =>
   Math.max(0, ...all.map((one) => (one.rooms ?? []).reduce((sum, room) => sum + room.messages, 0)));
 
-/** What two servers see of each other. The worse of both, since a link needs two. */
+/** The link between two servers. If their reports differ, the worse one is returned. */
 export function linkOf(a: Status, b: Status): Link | null {
   const told = [a, b].flatMap((one) =>
     (one.links ?? []).filter((link) => link.server === (one === a ? b : a).server),
@@ -45,7 +45,7 @@ export function linkOf(a: Status, b: Status): Link | null {
   return told.find((link) => link.state !== "up") ?? told[0] ?? null;
 }
 
-/** Names in a row: `s1, s2 and s3`. */
+/** Lists the servers' names: `s1, s2 and s3`. */
 export function namesOf(all: Status[]): string {
   const names = all.map((one) => one.server);
   const last = names.pop() ?? "";
@@ -59,11 +59,11 @@ export const formatUsers = (count: number) => plural(count, "user", "users");
 export interface Summary {
   title: string;
   more: string;
-  /** Whether people notice it. */
+  /** Whether users are affected. */
   isBad: boolean;
 }
 
-/** One look says whether all is well. */
+/** Summarizes the cluster's health in a headline. */
 export function summarize(all: Status[]): Summary {
   const [up, down] = [all.filter(isUp), all.filter((one) => !isUp(one))];
   if (!up.length)
@@ -98,7 +98,7 @@ function replicationOf(up: Status[]): string {
   return `${namesOf(up)} ${up.length > 1 ? "have" : "has"} every message on disk.`;
 }
 
-/** Each pair of them, once. */
+/** All unordered pairs. */
 export function pairsOf<T>(all: T[]): [T, T][] {
   return all.flatMap((a, at) => all.slice(at + 1).map((b): [T, T] => [a, b]));
 }

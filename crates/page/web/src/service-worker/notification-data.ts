@@ -1,10 +1,10 @@
-// What a notification knows of its call. A page gives it to the worker, and the worker to a page, perhaps another one.
+// The data attached to a notification. A tab passes it to the service worker, which may pass it to another tab.
 
 import type { ConversationId } from "../types.js";
 
 export interface NotificationData {
-  /** Where somebody was called. */
+  /** The conversation to open. */
   go: ConversationId;
-  /** The address of that conversation, for a page that is opened for it. */
+  /** That conversation's URL, in case a new tab is needed. */
   link: string;
 }

@@ -1,6 +1,6 @@
-/** Lets the browser keep this page for days on which its server is dead. */
+/** Registers the service worker, which lets the app open while its server is down. */
 export function register_service_worker(): void {
-  // In a private window, or without TLS, there is no service worker. Then the page needs its server to open.
+  // There are no service workers in private windows or without TLS. The app then needs its server to open.
   if (!("serviceWorker" in navigator)) return;
   navigator.serviceWorker.register("/worker.js").catch(() => undefined);
 }

@@ -1,42 +1,42 @@
 /**
- * Keeps the page, so that it opens while its server is dead. It has nothing to do with the chat itself.
+ * The service worker. It caches the app so that it opens while its server is down, and handles notification clicks.
  *
- * Each build is kept whole in a cache of its own, so a page and its files always fit each other. The build before stays
- * for pages that are still open with it.
+ * Each build has its own cache, so a page and its files always match. The previous build is kept for tabs that still
+ * run it.
  */
 
 import type { NotificationData } from "./notification-data.js";
 
-/** The build puts its name and its files here. */
+/** The build's ID and files, defined by `build.js`. */
 declare const BUILD: string;
 declare const FILES: string[];
-/** Those that only `/live` needs, which few people ever open. */
+/** The files that only `/live` needs. They are cached on first use. */
 declare const LIVE: string[];
 declare const self: ServiceWorkerGlobalScope;
 
 const NAME = "page ";
-/** How long to wait for the server if the page is here, too. */
+/** How long to wait for the server before falling back to the cached page. */
 const TIMEOUT_MS = 1000;
-/** The pages: each is a file without a hash in its name, the same in every build. */
+/** Each route's HTML file. These names have no hash, and are the same in every build. */
 const PAGES: Record<string, string> = { "/": "/index.html", "/live": "/live.html" };
-/** Files with a hash of their contents in their name. */
+/** Matches file names that contain a content hash. */
 const HASHED = /\/\w+-[0-9a-f]{8}\.\w+/g;
-/** The header that says which servers a page may talk to. */
+/** The header that lists the servers a page may connect to. */
 const POLICY = "content-security-policy";
 
 self.addEventListener("install", (event) => {
   event.waitUntil(cache_files(FILES).then(() => self.skipWaiting()));
 });
 
-/** Keeps files of this build. A page comes after all that it needs, so that it can be opened if it is here. */
+/** Caches files of this build. HTML pages come last, so that a cached page always has its files. */
 async function cache_files(files: string[]): Promise<void> {
   const cache = await caches.open(NAME + BUILD);
   const page_of = (file: string) => Object.keys(PAGES).find((page) => PAGES[page] === file);
   const cache_file = async (file: string) => {
-    // Asks whether the file is still the same, so that all are of this build.
+    // Revalidate, so that the HTTP cache can't supply a file of another build.
     const answer = await fetch(page_of(file) ?? file, { cache: "no-cache" });
     if (!answer.ok) throw new Error(`${file}: ${String(answer.status)}`);
-    // During an upgrade another server may answer under the same name, with the page of another build.
+    // During an upgrade, another server may respond at the same address with another build's page.
     const named = page_of(file) === undefined ? [] : ((await answer.clone().text()).match(HASHED) ?? []);
     if (!named.every((name) => files.includes(name))) throw new Error(`${file} belongs to another build`);
     await cache.put(file, answer);
@@ -67,17 +67,17 @@ self.addEventListener("fetch", (event) => {
   else if (FILES.includes(pathname) || pathname.match(HASHED)) event.respondWith(serve_file(request));
 });
 
-/** From the server if it answers soon, so that a new build is there at once. */
+/** Serves a page network-first, so that a new build is used at once. */
 async function serve_page(event: FetchEvent, page: string): Promise<Response> {
   const cached = await (await caches.open(NAME + BUILD)).match(page);
   if (cached === undefined) {
     const answer = await fetch(event.request);
-    // Without it, this page opens all the same.
+    // The page still opens if caching fails.
     event.waitUntil(cache_files(LIVE).catch(() => undefined));
     return answer;
   }
   const asked = fetch(event.request).then(async (answer) => {
-    // Without it, the page opens all the same.
+    // The page still opens if this fails.
     await update_policy(page, answer).catch(() => undefined);
     return answer;
   });
@@ -89,8 +89,8 @@ async function serve_page(event: FetchEvent, page: string): Promise<Response> {
 }
 
 /**
- * The same page may come with another policy after servers got other addresses. The new policy is kept, or else the
- * page could not talk to them on the day its own server is dead.
+ * Updates the cached page's content security policy, which changes with the servers' addresses. Otherwise the cached
+ * page couldn't connect to the new addresses when its own server is down.
  */
 async function update_policy(page: string, answer: Response): Promise<void> {
   const cache = await caches.open(NAME + BUILD);
@@ -99,7 +99,7 @@ async function update_policy(page: string, answer: Response): Promise<void> {
   if ((await cached.text()) === (await answer.clone().text())) await cache.put(page, answer.clone());
 }
 
-/** From here: most files have a hash in their name. A page of the build before finds its files, too. */
+/** Serves a file cache-first, since most names contain a hash. The previous build's cache is searched too. */
 async function serve_file(request: Request): Promise<Response> {
   const cached = await (await caches.open(NAME + BUILD)).match(request);
   return cached ?? (await caches.match(request)) ?? fetch(request);
@@ -111,7 +111,7 @@ self.addEventListener("notificationclick", (event) => {
   event.waitUntil(answer(event.notification.data as NotificationData));
 });
 
-/** A tap leads to where the call was: in the page that is open, or else in a new one. */
+/** Opens the notification's conversation in an existing tab, or else in a new one. */
 async function answer({ go, link }: NotificationData): Promise<void> {
   const open = await self.clients.matchAll({ type: "window", includeUncontrolled: true });
   const page = open.find(({ url }) => new URL(url).pathname === "/");

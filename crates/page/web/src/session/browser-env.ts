@@ -1,51 +1,50 @@
-/** What a session needs of the browser around it. Tests bring another one. */
+/** The browser APIs that a session uses, behind an interface that tests can replace. */
 
 import init from "../../machine/chatty_page.js";
 import type { Network } from "./connections.js";
 import type { StorageEnv } from "./storage.js";
 import type { ConversationId } from "../types.js";
 
-/** What happens to a page. */
+/** Receives the tab's lifecycle events. */
 export interface PageListener {
-  /** Somebody can see it again. */
+  /** The tab became visible. */
   seen(): void;
-  /** Nobody can. */
+  /** The tab was hidden. */
   hidden(): void;
-  /** The computer slept, or is in another network. */
+  /** The computer woke up, or the network changed. */
   woke(): void;
-  /** It may be gone in a moment. */
+  /** The tab is about to be closed or frozen. */
   ends(): void;
-  /** Somebody tapped on a notification of this conversation. */
+  /** The user clicked a notification for this conversation. */
   notification_clicked(conversation: ConversationId): void;
 }
 
-/** A page of a browser. */
+/** The environment of one browser tab. */
 export interface BrowserEnv extends Network, StorageEnv {
-  /** Where it came from: `https://chat.example.org`. */
+  /** The app's origin, such as `https://chat.example.org`. */
   origin: string;
   /** 64 random bits. */
   seed(): bigint;
   watch(watch: PageListener): void;
-  /** Loads this page again, with all that was kept. */
+  /** Reloads the app after a crash. Stored data is kept. */
   restart(): void;
-  /** Calls back before the next picture, or soon if nothing is drawn. */
+  /** Calls back before the next frame, or after a short delay if no frames are rendered. */
   next_frame(then: () => void): void;
 }
 
-/** If a page fails again within this time it stays as it is, for somebody to look at. */
+/** After a second crash within this time, the app isn't reloaded, so that the error can be inspected. */
 const RESTART_INTERVAL_MS = 60_000;
 
-/** A hidden page gets no pictures, but its title still counts new lines. */
+/** A hidden tab gets no animation frames, but its title must still be updated. */
 const NO_FRAME_MS = 100;
 
-/** The build puts the name of the wasm file here. */
+/** The wasm file's path, defined by `build.js`. */
 declare const MACHINE: string;
 
-/** The tab in which this runs, ready for a session. */
+/** Loads the wasm module and returns this tab's environment. */
 export async function browser(): Promise<BrowserEnv> {
   await init({ module_or_path: MACHINE });
-  // Chrome prepares a page that somebody may open in a moment, but gives it no locks until he does. Without them, its
-  // person would begin as somebody new.
+  // Chrome grants no locks to a prerendered page until it is opened. Without locks the user would get a new account.
   if ((document as Document & { prerendering?: boolean }).prerendering) {
     await new Promise((resolve) => {
       document.addEventListener("prerenderingchange", resolve, { once: true });
@@ -53,7 +52,7 @@ export async function browser(): Promise<BrowserEnv> {
   }
   return {
     origin: location.origin,
-    // If storage is forbidden, asking for it fails. Then nothing is kept, and the page opens all the same.
+    // A getter, because the access throws if storage is blocked. The app then runs without storage.
     get database() {
       return indexedDB;
     },
@@ -96,7 +95,7 @@ export async function browser(): Promise<BrowserEnv> {
           watch.ends();
         });
       }
-      // Missing if the page is not kept: see offline.ts.
+      // Undefined where there are no service workers. See `service-worker/register.ts`.
       (navigator.serviceWorker as ServiceWorkerContainer | undefined)?.addEventListener(
         "message",
         ({ data }: MessageEvent<{ go: ConversationId }>) => {
@@ -114,7 +113,7 @@ export async function browser(): Promise<BrowserEnv> {
   };
 }
 
-/** See [`Tab`]. A page may become hidden between this call and the picture. */
+/** See `BrowserEnv.next_frame`. The timer is needed because the tab may be hidden before the next frame. */
 export function next_frame(then: () => void): void {
   const tell = () => {
     clearTimeout(timer);

@@ -1,36 +1,36 @@
 /**
- * The ways to the servers: WebSockets, opened where a server says that it takes clients.
+ * WebSocket connections to the servers.
  *
- * Asking first (`/ready`) costs a server next to nothing, so the machine may ask all at once when its own is lost. The
- * first to answer gets a connection. The others get one only if that comes to nothing. After several failures a browser
- * also delays WebSockets to a server, but not requests.
+ * A connection starts with a request to `/ready`. That is cheap, so on failover the client can probe all servers at
+ * once. The first to respond gets a WebSocket, and the others get one only if that fails. Probing also avoids the delay
+ * that browsers impose on WebSockets, but not on requests, after repeated failures.
  */
 
-/** What is told of a connection, by its number. */
+/** Receives connection events. `conn` is the connection's ID. */
 export interface ConnectionListener {
   connected(conn: number): void;
   disconnected(conn: number, reason: string): void;
   message(conn: number, bytes: Uint8Array): void;
 }
 
-/** What doors need of the browser. */
+/** The browser's network APIs. */
 export interface Network {
   fetch(url: string, how: RequestInit): Promise<Response>;
   socket(url: string, protocol: string): WebSocket;
-  /** Settles when the browser has a network again; undefined if it has one. */
+  /** Resolves when the browser is back online. Returns undefined if it is online now. */
   offline(signal: AbortSignal): Promise<void> | undefined;
 }
 
 const PROTOCOL = "chatty-c.1";
-/** How long the others wait after the first has answered, unless it fails before. */
+/** How long the next server waits for its turn, unless the previous attempt fails sooner. */
 const TURN_MS = 1000;
 
 export class Connections {
   readonly #listener: ConnectionListener;
   readonly #network: Network;
-  /** Being opened, or open. */
+  /** The connections that are open or opening. */
   readonly #open = new Map<number, { stop: AbortController; socket?: WebSocket }>();
-  /** Settles when the next socket may be opened. */
+  /** Resolves when the next socket may be opened. */
   #turn: Promise<void> = Promise.resolve();
 
   constructor(callbacks: ConnectionListener, network: Network) {
@@ -38,7 +38,7 @@ export class Connections {
     this.#network = network;
   }
 
-  /** Opens a connection to the server of that page. */
+  /** Connects to the server whose web address is `page`. */
   dial(conn: number, page: string): void {
     const stop = new AbortController();
     this.#open.set(conn, { stop });
@@ -57,7 +57,7 @@ export class Connections {
     if (socket !== undefined && socket.readyState === socket.OPEN) socket.send(message);
   }
 
-  /** Ends that connection. Nothing more is told of it. */
+  /** Closes a connection. No more events are reported for it. */
   hang_up(conn: number): void {
     const { stop, socket } = this.#open.get(conn) ?? {};
     this.#open.delete(conn);
@@ -65,7 +65,7 @@ export class Connections {
     socket?.close();
   }
 
-  /** Hangs up everywhere. The numbers of connections may begin anew. */
+  /** Closes all connections. Their IDs can then be reused. */
   hang_up_all(): void {
     for (const conn of this.#open.keys()) this.hang_up(conn);
   }
@@ -76,7 +76,7 @@ export class Connections {
     this.#listener.disconnected(conn, reason);
   }
 
-  /** Waits until a server takes clients, or fails. */
+  /** Resolves if the server accepts clients, and rejects otherwise. */
   async #ready(page: string, signal: AbortSignal): Promise<void> {
     const ask = () =>
       this.#network.fetch(`${page}/ready`, { cache: "no-store", credentials: "omit", signal });
@@ -86,11 +86,11 @@ export class Connections {
     const answer = await ask().catch(async () => {
       const offline = this.#network.offline(signal);
       if (offline === undefined) return fail();
-      // Each try would fail, and make the next one wait longer.
+      // Wait until the browser is online. Failed attempts would only increase the backoff.
       await offline;
       return ask().catch(fail);
     });
-    // It must be read to its end, or the browser keeps the connection for it.
+    // Read the body to its end, or the browser won't release the connection.
     await answer.text();
     if (!answer.ok) throw new Error("the server is not accepting connections");
   }
@@ -111,7 +111,7 @@ export class Connections {
       next();
       return;
     }
-    // This comes first: a browser may refuse the socket at once, and the others must not wait for it.
+    // Do this first: creating the socket may throw, and that must not block the other servers.
     connection.stop.signal.addEventListener("abort", next);
     setTimeout(next, TURN_MS);
     const socket = this.#network.socket(`${page.replace(/^http/, "ws")}/ws`, PROTOCOL);

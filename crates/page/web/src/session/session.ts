@@ -1,7 +1,7 @@
 /**
- * A session as a person sees it: the machine in wasm, with this browser's connections, timers and storage.
+ * A chat session: drives the wasm state machine with this browser's connections, timers and storage.
  *
- * A face draws `show()` after each `onChange`, says with `act()` what the person does, and keeps nothing of its own.
+ * The UI renders `show()` after each `onChange`, reports user actions with `act()`, and holds no chat state.
  */
 
 import { Machine, type Step } from "../../machine/chatty_page.js";
@@ -20,9 +20,9 @@ import type {
 
 export type * from "../types.js";
 
-/** How somebody comes in. */
+/** How to join or log in. */
 export interface SignIn extends Partial<Visitor> {
-  /** For the account of that name. Without it, a person who has no account here becomes a guest. */
+  /** The password of the account `name`. Without one, a user who has no stored account joins as a guest. */
   password?: string;
   /** The secret of a reset link. `password` is then the new password. */
   reset?: string;
@@ -31,11 +31,15 @@ export interface SignIn extends Partial<Visitor> {
 /** Why the user has to log in: their token was revoked, they can't be a guest, or the name that they chose is taken. */
 export type LoginReason = "locked" | "refused" | "name_taken";
 
-/** How long the first visit waits to hear of the other servers; later ones know them. A phone far from its mast takes
- *  seconds, and without them it could go nowhere when this server dies. */
+/**
+ * How long a first visit waits for the servers' addresses; later visits have them stored. A poor mobile connection
+ * takes seconds, and failover is impossible without them.
+ */
 const PAGES_MS = 5000;
-/** A browser that does not open its storage by then keeps nothing. A cheap phone that just woke up takes seconds, and
- *  whoever is not waited for comes in as somebody new. */
+/**
+ * After this long, the session starts without storage. A slow phone takes seconds after waking up, and giving up too
+ * early would give its user a new account.
+ */
 const STORAGE_MS = 10_000;
 
 export class Session {
@@ -52,7 +56,7 @@ export class Session {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #is_drawing = false;
   #allows_guests = false;
-  /** Whether nobody sees this page. A machine that replaces another one has to be told. */
+  /** Whether the tab is hidden. A new state machine has to be told. */
   #is_hidden = false;
 
   private constructor(tab: BrowserEnv) {
@@ -79,7 +83,7 @@ export class Session {
     );
   }
 
-  /** Finds the account that is kept here, or comes in like this. What was kept is shown at once, without any server. */
+  /** Resumes the stored account, or else signs in with `options`. Stored data is available without a server. */
   static async open(options: SignIn = {}, tab?: BrowserEnv): Promise<Session> {
     const session = new Session(tab ?? (await browser()));
     session.#sign_in = options;
@@ -87,13 +91,13 @@ export class Session {
     return session;
   }
 
-  /** Comes in another way, after a session that is over. */
+  /** Signs in again after the session has ended. */
   async signIn(options: SignIn): Promise<void> {
     this.#sign_in = options;
     await this.#restart();
   }
 
-  /** Ends the session, and forgets here whose it was. An account without a password is lost by that. */
+  /** Ends the session and deletes the stored account. An account without a password is lost. */
   async forget(): Promise<void> {
     this.act("quit");
     const kept = this.#store;
@@ -101,19 +105,19 @@ export class Session {
     await kept?.forget();
   }
 
-  /** The person did something. */
+  /** Performs a user action. */
   act(act: Action): void {
     this.#drive((machine, now) => {
       machine.act(now, JSON.stringify(act));
     });
   }
 
-  /** What is on the screen. */
+  /** Returns a snapshot to render. */
   show(viewport: Viewport): Snapshot {
     return JSON.parse(this.#machine.show(JSON.stringify(viewport))) as Snapshot;
   }
 
-  /** What was settled, or looked at, beside the conversations. */
+  /** Returns the results of account and admin requests. */
   accountState(): AccountState {
     return JSON.parse(this.#machine.affairs()) as AccountState;
   }
@@ -123,26 +127,26 @@ export class Session {
     return this.#allows_guests;
   }
 
-  /** What the word before the cursor may become. */
+  /** Returns completions for the word before the cursor. */
   complete(before: string): string[] {
     return this.#machine.complete(before);
   }
 
-  /** Calls back when something on the screen has changed, at most once for each picture. Returns what ends that. */
+  /** Calls back when the snapshot has changed, at most once per frame. Returns a function that unsubscribes. */
   onChange(then: () => void): () => void {
     this.#change_listeners.add(then);
     return () => this.#change_listeners.delete(then);
   }
 
-  /** Calls back when somebody calls in a conversation that is not seen. Returns what ends that. */
+  /** Calls back for a mention or direct message that isn't on screen. Returns a function that unsubscribes. */
   onNotification(then: (call: ChatNotification) => void): () => void {
     this.#notification_listeners.add(then);
     return () => this.#notification_listeners.delete(then);
   }
 
   /**
-   * Calls back when this person is not let in. The account wants its password, because it has a new one or this browser
-   * was logged out. Or there is no account here, and guests are not let in. Returns what ends that.
+   * Calls back when the user has to log in: their password changed, this device was logged out, or they have no account
+   * and can't join as a guest. Returns a function that unsubscribes.
    */
   onLoginRequired(then: (reason: string, lock: LoginReason) => void): () => void {
     this.#login_listeners.add(then);
@@ -188,7 +192,7 @@ export class Session {
     const drafts = this.#store?.drafts_of(this.#token) ?? new Uint8Array();
     const unsent = this.#store?.unsent;
     const { name = "", link = "", device = "", checks_name = false, password, reset } = this.#sign_in;
-    // The password is used once. The link is kept until a server has let its person in.
+    // The password is used only once. The link is kept until a server has accepted the user.
     this.#sign_in = { name, link, device, checks_name };
     const visitor = JSON.stringify(this.#sign_in);
     this.#machine = new Machine(pages, this.#env.seed(), this.#token, drafts, unsent, visitor);
@@ -224,11 +228,11 @@ export class Session {
       },
     };
     const late = new Promise<undefined>((resolve) => setTimeout(resolve, STORAGE_MS));
-    // A private window may keep nothing. Then its person is a guest for as long as it is open.
+    // A private window may have no storage. The account then lasts until the window is closed.
     return Promise.race([SessionStore.open(this.#env, callbacks), late]).catch(() => undefined);
   }
 
-  /** Asks this page's server for the pages of all; the result is empty if it is gone. */
+  /** Fetches all servers' web addresses from this origin. Returns an empty list on failure. */
   async #fetch_pages(): Promise<string[]> {
     try {
       const signal = AbortSignal.timeout(PAGES_MS);
@@ -242,7 +246,7 @@ export class Session {
     }
   }
 
-  /** Lets something happen to the machine, and does what it says. If the machine fails, the page begins anew. */
+  /** Feeds an event to the state machine and executes its output. If the wasm code traps, the app is reloaded. */
   #drive(happens: (machine: Machine, now: number) => void): void {
     try {
       this.#turn(happens);
@@ -289,7 +293,7 @@ export class Session {
         const is_new = this.#token.length === 0;
         this.#token = step[1];
         this.#store?.save_token(step[1]);
-        // Somebody who had to log in again may have left drafts. Only now it is known that they are his.
+        // A user who had to log in again may have stored drafts. Only the token shows that they are theirs.
         if (is_new && this.#store?.drafts_of(step[1]).length) void this.#restart();
         else this.#sign_in.link = "";
         break;
@@ -310,7 +314,7 @@ export class Session {
     }
   }
 
-  /** Another cluster was at this address before, as happens on loopback: its account is of no use here. */
+  /** Discards an account from another cluster that used to be at this address, as is common on loopback. */
   async #restart_as_guest(): Promise<void> {
     const refused = this.#token;
     if (refused.length === 0) return;
@@ -330,7 +334,7 @@ export class Session {
     for (const then of this.#login_listeners) then(reason, lock);
   }
 
-  /** This page may be gone in a moment. */
+  /** Saves everything now, because the tab may be about to close. */
   #save(): void {
     this.#drive((machine, now) => {
       machine.ends(now);

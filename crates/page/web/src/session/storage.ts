@@ -1,23 +1,22 @@
 /**
- * What outlives a page, in IndexedDB: the account, drafts, messages that are not safe yet, and the servers' addresses.
+ * Persistent session state in IndexedDB: the account, drafts, unconfirmed messages and the servers' addresses.
  *
- * All pages of a browser share the account. Drafts and outbox belong to one page at a time. Each page takes a place
- * with a lock, which ends with the page, and after a reload it takes the same place. A page also takes over the
- * outboxes of places that are free.
+ * All tabs share the account. Drafts and the outbox belong to a numbered slot, which a tab holds with a lock until it
+ * closes. A reloaded tab takes the same slot again. A new tab also takes over the outboxes of free slots.
  */
 
 import { Database } from "./database.js";
 
-/** What this needs of the browser. */
+/** The browser's storage APIs. */
 export interface StorageEnv {
   database: IDBFactory;
-  /** Locks that all pages share. */
+  /** Locks that all tabs share. */
   locks: LockManager;
-  /** What a reload of this page finds again. */
+  /** Per-tab storage that survives a reload. */
   page: Pick<Storage, "getItem" | "setItem">;
 }
 
-/** Who is told about the outbox. */
+/** Is told whether the outbox was written. */
 export interface OutboxListener {
   kept(batch: number): void;
   unkept(reason: string): void;
@@ -25,44 +24,44 @@ export interface OutboxListener {
 
 type Bytes = Uint8Array<ArrayBuffer>;
 type Value = Bytes | string[] | Drafts;
-/** The drafts, and by which account they are. */
+/** The account that wrote the drafts, and the drafts. */
 type Drafts = [string, Bytes];
 
 const NONE: Bytes = new Uint8Array();
-/** Most pages of one browser that can keep something. */
+/** The most tabs that can use storage at once. */
 const SLOTS_MAX = 100;
-/** How long a reloaded page waits until the one before is gone. */
+/** How long a reloaded tab waits for its previous slot to be released. */
 const RELOAD_MS = 1000;
-/** How long a second page waits for the account that the first one is getting. */
+/** How long a tab waits while another one creates the account. */
 const ACCOUNT_MS = 5000;
-/** How long a page waits for a new token after the old one became worthless, and how often it looks. */
+/** How long a tab waits for a new token after its own was rejected, and how often it checks. */
 const RENEWAL_MS = 2000;
 const POLL_MS = 50;
 
 export class SessionStore {
-  /** Messages that were not safe yet, here and in places that are free. */
+  /** The outboxes found in this slot and in free slots. */
   unsent: Bytes[] = [];
-  /** The pages of the servers, as last told. */
+  /** The servers' last known web addresses. */
   pages: string[] = [];
 
   readonly #database: Database;
   readonly #locks: LockManager;
   readonly #listener: OutboxListener;
   readonly #slot: number;
-  /** As last read, or kept. */
+  /** The drafts that were last read or saved. */
   #drafts: Drafts = ["", NONE];
-  /** The newest token of this page's account. */
+  /** The newest token of this tab's account. */
   #token = NONE;
-  /** The newest value of each key that this page has set. `undefined` deletes. */
+  /** The newest value of each key that this tab has set. `undefined` deletes. */
   readonly #newest = new Map<string, Value | undefined>();
   /** The keys that are yet to be written. */
   readonly #waiting = new Set<string>();
-  /** The number of the newest outbox that waits. */
+  /** The batch number of the newest unwritten outbox. */
   #batch: number | undefined;
   #is_writing = false;
-  /** Places to release once the outbox is written with all that was taken over from them. */
+  /** Slots to release once their messages have been written to this tab's outbox. */
   readonly #taken_over: { slot: string; release: () => void }[] = [];
-  /** Other pages wait for the account that this one is getting. */
+  /** Releases the lock on which other tabs wait while this one creates the account. */
   #release_account: (() => void) | undefined;
 
   private constructor(database: Database, locks: LockManager, callbacks: OutboxListener, slot: number) {
@@ -72,7 +71,7 @@ export class SessionStore {
     this.#slot = slot;
   }
 
-  /** Takes a place and reads what is there. Fails where the browser keeps nothing. */
+  /** Takes a slot and reads its data. Fails if the browser offers no storage. */
   static async open(env: StorageEnv, callbacks: OutboxListener): Promise<SessionStore> {
     const { locks } = env;
     const slot = await take_slot(locks, env.page);
@@ -83,7 +82,7 @@ export class SessionStore {
     return kept;
   }
 
-  /** Reads what is kept of this page, for a session that replaces another one. */
+  /** Reads this slot's drafts and outbox, for a new or restarted session. */
   async read(): Promise<void> {
     this.write();
     this.#drafts = (await this.#get<Drafts>(`drafts ${String(this.#slot)}`)) ?? ["", NONE];
@@ -91,8 +90,8 @@ export class SessionStore {
   }
 
   /**
-   * The account's token; empty if there is none. Then this page gets one, and others wait for it. `refused` is a token
-   * that no longer works.
+   * Returns the account's token. If there is none, returns an empty one and makes other tabs wait until this one has
+   * saved a token. `refused` is a token to ignore because it no longer works.
    */
   async token(refused?: Bytes): Promise<Bytes> {
     const find = async () => {
@@ -112,8 +111,8 @@ export class SessionStore {
   }
 
   /**
-   * Another page of this browser may have logged in as somebody else since, or logged out. Then this page must not
-   * decide whose the browser is.
+   * Saves a token. A renewed token only replaces one of the same account, because another tab may have logged out or
+   * switched accounts in the meantime.
    */
   save_token(token: Bytes): void {
     const is_newer = account_of(token) === account_of(this.#token);
@@ -133,8 +132,8 @@ export class SessionStore {
   }
 
   /**
-   * A token has become worthless. Another page of this browser may have set or typed a password, and have a new token
-   * in a moment. Returns that, or else forgets the account.
+   * Handles a rejected token. Another tab may have just logged in or changed the password, so this waits briefly for a
+   * new token and returns it. If none appears, the stored token is deleted.
    */
   async renewed(token: Bytes): Promise<Bytes | undefined> {
     for (let waited = 0; waited < RENEWAL_MS; waited += POLL_MS) {
@@ -150,20 +149,20 @@ export class SessionStore {
     return undefined;
   }
 
-  /** Forgets the account, and all messages and drafts here. */
+  /** Deletes the account, and all stored messages and drafts. */
   async forget(): Promise<void> {
     this.#waiting.clear();
     this.#newest.clear();
     await this.#database.transact_or_retry("readwrite", (store) => store.clear(), "default");
   }
 
-  /** The drafts of that token's account. Somebody else may have logged in since, in another page. */
+  /** The stored drafts if they belong to this token's account. Another tab may have switched accounts. */
   drafts_of(token: Bytes): Bytes {
     const [who, drafts] = this.#drafts;
     return who === account_of(token) ? drafts : NONE;
   }
 
-  /** Whoever is nobody yet may be about to log in: nothing is written over what he left here. */
+  /** Saves the drafts. Without a token, an account's stored drafts are kept, since its user may be about to log in. */
   save_drafts(drafts: Bytes): void {
     if (this.#token.length === 0 && this.#drafts[0] !== "") return;
     this.#drafts = [account_of(this.#token), drafts];
@@ -179,13 +178,13 @@ export class SessionStore {
     this.#put("pages", pages);
   }
 
-  /** The outbox is of another account. */
+  /** Discards the outbox, which belongs to another account. */
   forget_outbox(): void {
     this.unsent = [NONE];
     this.#put(`outbox ${String(this.#slot)}`, undefined);
   }
 
-  /** Begins to write all that waits, even while something is being written: this page may be gone in a moment. */
+  /** Starts writing all pending changes, even during another write, because the tab may be about to close. */
   write(is_retry = false): void {
     if (this.#waiting.size === 0) return;
     const keys = [...this.#waiting];
@@ -233,11 +232,14 @@ export class SessionStore {
     if (!this.#is_writing) this.write();
   }
 
-  /** Half an outbox is worse than none: a line without its id would be said again. */
+  /**
+   * Deletes the outbox after a failed write. A stale one is worse than none: a message without its ID would be sent
+   * twice.
+   */
   #give_up(error: unknown): void {
     this.#database
       .transact("readwrite", (store) => store.delete(`outbox ${String(this.#slot)}`))
-      // Then it is closed, and its contents stay.
+      // If this fails too, the database is closed and the old outbox remains.
       .catch(() => undefined);
     const reason = error instanceof Error ? error.message : "browser storage is unavailable";
     this.#listener.unkept(`Unsent messages will be lost if you close this tab: ${reason}`);
@@ -261,17 +263,17 @@ export class SessionStore {
   }
 }
 
-/** A token begins with the cluster and the account, of 16 bytes each, in every version of the servers. */
+/** Identifies a token's account. In every server version, a token starts with a 16-byte cluster ID and account ID. */
 const account_of = (token: Bytes) => String(token.subarray(0, 32));
 
 const lock_of = (slot: number | string) => `chatty page ${String(slot)}`;
 
-/** The place that this page had before it was reloaded, or the first free one. */
+/** Takes the slot that this tab had before a reload, or else the first free one. */
 async function take_slot(locks: LockManager, page: StorageEnv["page"]): Promise<number> {
   const before = page.getItem("chatty place");
   if (before !== null) {
     const signal = AbortSignal.timeout(RELOAD_MS);
-    // If a page was copied, its place is taken.
+    // This fails in a duplicated tab, because the original still holds the slot.
     if ((await acquire_lock(locks, lock_of(Number(before)), { signal })) !== undefined) return Number(before);
   }
   for (let slot = 0; slot < SLOTS_MAX; slot++) {
@@ -283,7 +285,7 @@ async function take_slot(locks: LockManager, page: StorageEnv["page"]): Promise<
   throw new Error("too many tabs are open");
 }
 
-/** Takes a lock until it is released or this page ends; undefined if it cannot be had. */
+/** Acquires a lock until it is released or the tab closes. Returns undefined if the lock isn't available. */
 function acquire_lock(locks: LockManager, name: string, how: LockOptions): Promise<(() => void) | undefined> {
   return new Promise((resolve) => {
     const held = locks.request(name, how, (lock) => {

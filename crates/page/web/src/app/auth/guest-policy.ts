@@ -1,9 +1,9 @@
-// Whether this page lets guests in. If not, the door asks for an account, and not for a new name.
+// Finds out whether guests can join. If they can't, the login screen only offers to log in.
 
-/** How long the door waits for the answer. */
+/** How long the login screen waits for the response. */
 const TIMEOUT_MS = 1000;
 
-/** Asks this page's server. If it does not answer, somebody new may try. */
+/** Asks the server of this address. If it doesn't respond, guests may try to join. */
 export async function areGuestsDisallowed(): Promise<boolean> {
   try {
     const answer = await fetch("/cluster.json", { signal: AbortSignal.timeout(TIMEOUT_MS) });

@@ -1,4 +1,4 @@
-// What somebody who is not logged in sees after opening an invitation or the owner's link.
+// The screen that an invitation or the owner's link opens for a user who isn't logged in.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { SignIn } from "../../session/session";

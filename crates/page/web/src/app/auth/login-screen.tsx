@@ -14,18 +14,18 @@ export function ForgotPassword() {
 }
 
 interface Props {
-  /** Where the link that he opened leads. */
+  /** The link that the user opened. */
   link: Link | null;
   /** Whether guests need an invitation here. */
   isInviteOnly?: boolean;
-  /** The name of who was here before, if his account wants its password. */
+  /** The nickname of a returning user who has to log in again. */
   name?: string;
-  /** What he should know about that. */
+  /** Why they have to. */
   reason?: string;
   signIn: (signInOptions: SignIn) => Promise<void>;
 }
 
-/** A name has no blanks, and up to 32 characters. */
+/** Replaces spaces, which nicknames can't contain. */
 const nameOf = (typed: string) => typed.trim().replace(/\s+/g, "-");
 
 export function LoginScreen({ link, isInviteOnly = false, name: known = "", reason = "", signIn }: Props) {
@@ -37,7 +37,7 @@ export function LoginScreen({ link, isInviteOnly = false, name: known = "", reas
   const [errorText, setErrorText] = useState(reason);
   const name = nameOf(typed);
   const form = useRef<HTMLFormElement>(null);
-  // The first empty field.
+  // Focus the first empty field.
   useLayoutEffect(
     () => [...(form.current?.querySelectorAll("input") ?? [])].find((field) => !field.value)?.focus(),
     [isKnown],

@@ -1,15 +1,15 @@
-// The mark is the cluster itself: a dot for each server, filled while it lives, ringed where one is, hollow when it
-// is gone.
+// The logo, which doubles as the cluster's status: one dot per server, filled if it is up, hollow if it is down, and
+// ringed if the user is connected to it.
 
 import type { ServerStatus } from "../../types";
 
-/** With more dots than this, the mark would tell nothing. */
+/** The most dots that remain legible. */
 const DOTS = 9;
 
 const placeholders = (is_up: boolean): ServerStatus[] =>
   ["s1", "s2", "s3"].map((name) => ({ name, is_up, is_current: false }));
 
-/** What the dots say, in words. */
+/** A text alternative for the dots. */
 export function describeServers(servers: ServerStatus[]): string {
   if (!servers.some((server) => server.is_up)) return "not connected to any server";
   const gone = servers.filter((server) => !server.is_up).map((server) => server.name);

@@ -1,5 +1,5 @@
-// Everything that opens over the page: a dialog, which keeps the keys to itself and gives the focus back. Its close
-// button, Escape, Back and a click outside all close it.
+// The modal dialog that all overlays use. It traps the focus and restores it afterwards. The close button, Escape, Back
+// and a click on the backdrop all close it.
 
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
@@ -7,11 +7,11 @@ import { useBack } from "../input/back-button";
 import { Icon } from "./icon";
 
 interface Props {
-  /** What it is, for those who don't see it. */
+  /** The accessible name. */
   name: string;
-  /** How it looks: `drawer`, `card`, `jump`. */
+  /** CSS classes that select the style, such as `drawer`, `card` or `middle`. */
   variant: string;
-  /** The place of what it belongs to: it opens beside that, if there is room. */
+  /** The rectangle of the control that opened it. The dialog opens next to it if there is space. */
   beside?: DOMRect | undefined;
   role?: "alertdialog";
   /** Whether Back leaves the app instead of closing this. */
@@ -28,7 +28,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
     const dialog = ref.current;
     if (!dialog) return;
     dialog.showModal();
-    // Not a field of a card: on a phone its keyboard would cover the card.
+    // Don't focus a card's first field: the on-screen keyboard would cover the card.
     if (variant === "card") dialog.focus();
     if (beside) place(dialog, beside);
     const sizes = new ResizeObserver(() => keepIn(dialog));
@@ -36,8 +36,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
     return () => {
       sizes.disconnect();
       dialog.close();
-      // If the focus was in a field that is gone, Chromium leaves the cursor there when it gives the focus back, and
-      // typing does nothing.
+      // If the focused field was removed, Chromium restores the focus but not the caret, and typing does nothing.
       const { activeElement: back } = document;
       if (back instanceof HTMLTextAreaElement) {
         back.blur();
@@ -45,7 +44,7 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       }
     };
   }, []);
-  // What had the focus may be gone, like a form that is done.
+  // The focused element may have been removed, such as a submitted form.
   useLayoutEffect(() => {
     if (document.activeElement === document.body) ref.current?.focus();
   });
@@ -56,14 +55,14 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
       role={role}
       aria-label={name}
       tabIndex={-1}
-      // The browser would close it a moment before it says so, and what is typed in between would go nowhere.
+      // The browser would close the dialog before it fires `close`, and keystrokes in between would be lost.
       onCancel={(event) => {
         event.preventDefault();
         onClose();
       }}
-      // This is also called after this one is gone, when another may be open.
+      // This also fires after unmounting, when another dialog may be open.
       onClose={(event) => event.currentTarget.isConnected && onClose()}
-      // The click must begin and end beside it: somebody who selects a text may let go outside.
+      // The click must start and end on the backdrop, because a text selection may end outside the dialog.
       onPointerDown={(event) => (isBackdropPress.current = event.target === event.currentTarget)}
       onClick={(event) => isBackdropPress.current && event.target === event.currentTarget && onClose()}
     >
@@ -76,10 +75,10 @@ export function Dialog({ name, variant, beside, role, isHome = false, onClose, c
   );
 }
 
-/** What stays free around it. */
+/** The minimum distance to the window's edge, in pixels. */
 const EDGE = 8;
 
-/** Below or above what it belongs to, within the window. In a narrow window the style sheet puts it at the foot. */
+/** Positions the dialog below or above `at`, inside the window. In a narrow window, CSS puts it at the bottom. */
 function place(dialog: HTMLDialogElement, at: DOMRect) {
   const { width, height } = dialog.getBoundingClientRect();
   const below = at.bottom + 6;
@@ -89,7 +88,7 @@ function place(dialog: HTMLDialogElement, at: DOMRect) {
   dialog.style.setProperty("--left", `${String(left)}px`);
 }
 
-/** Moves it up if something that was unfolded in it leads out of the window. */
+/** Moves the dialog up if an expanded section overflows the window. */
 function keepIn(dialog: HTMLDialogElement) {
   const { top, bottom } = dialog.getBoundingClientRect();
   const over = bottom + EDGE - innerHeight;

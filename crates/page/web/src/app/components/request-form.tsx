@@ -1,4 +1,4 @@
-// A form for something that a server has to agree to. It stays open until one has, and says why one has not.
+// A form that sends an account request. It shows the pending state and any error, and calls `onDone` on success.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -7,9 +7,9 @@ import type { ChatSession } from "../chat-session";
 
 interface Props {
   session: ChatSession;
-  /** What is sent; null: something is missing. */
+  /** Builds the request, or returns null if the form is incomplete. */
   request: () => AccountAction | null;
-  /** What the button says. */
+  /** The submit button's label. */
   submitLabel: string;
   onDone?: () => void;
   children?: ComponentChildren;
@@ -48,7 +48,7 @@ export function RequestForm({ session, request, submitLabel, onDone, children }:
   );
 }
 
-/** A field with its name above it. */
+/** A text field with a label above it. */
 export function Field({
   name,
   type = "text",
@@ -61,7 +61,7 @@ export function Field({
   type?: "text" | "password";
   value: string;
   set: (value: string) => void;
-  /** What a browser may fill in. */
+  /** The `autocomplete` attribute. */
   fill?: string;
   /** Whether this field has the focus when the form opens. */
   isFirst?: boolean;

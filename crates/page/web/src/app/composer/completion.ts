@@ -1,6 +1,6 @@
-// What Tab makes of the word before the cursor. Which names there are is the session's to say.
+// Tab completion of the word before the cursor. The session supplies the candidates.
 
-/** A text, and where the cursor stands in it. */
+/** A text and the cursor's position in it. */
 export interface TextAndCursor {
   text: string;
   at: number;
@@ -9,7 +9,7 @@ export interface TextAndCursor {
 /** The word that ends at the cursor. */
 export const wordOf = ({ text, at }: TextAndCursor) => /\S*$/.exec(text.slice(0, at))?.[0] ?? "";
 
-/** Puts a whole name in the place of the word: with a colon where it opens the text, else with a blank. */
+/** Replaces the word with `name` and a space. A bare nickname at the start of a message also gets a colon. */
 export function applyCompletion(typed: TextAndCursor, name: string): TextAndCursor {
   const word = wordOf(typed);
   const from = typed.at - word.length;
@@ -19,7 +19,7 @@ export function applyCompletion(typed: TextAndCursor, name: string): TextAndCurs
   return { text: typed.text.slice(0, from) + put + rest, at: from + put.length };
 }
 
-/** The word as far as all names agree that it may become. */
+/** Extends the word to the longest prefix that all names share. */
 export function commonPrefix(word: string, names: string[]): string {
   const [first = ""] = names;
   const begins = (end: number) =>

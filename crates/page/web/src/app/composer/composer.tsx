@@ -1,5 +1,5 @@
-// The box to write in. Its text belongs to the conversation in front and is kept by the session; only the cursor is
-// kept here. While a letter is composed from several keys, nothing touches the text.
+// The message composer. The session stores each conversation's draft; this component holds only the cursor. The text is
+// never changed during IME composition.
 
 import { Component, createRef } from "preact";
 import type { ActiveConversation } from "../../types";
@@ -9,31 +9,32 @@ import { SHORTCUTS_COMMANDS, isMac } from "../input/shortcuts";
 import { InputHistory } from "./input-history";
 import { type ChatSession, conversationKey } from "../chat-session";
 
-/** Texts longer than this are handed on once in `PAUSE_MS`, and not at every key. */
+/** Drafts longer than this are synced to the session once per `THROTTLE_MS` instead of on every keystroke. */
 const THROTTLE_LENGTH = 20_000;
 const THROTTLE_MS = 300;
+/** The longest insertion that is made undoable. */
 const UNDOABLE_LENGTH = 2000;
-/** Names offered at once. */
+/** The most suggestions that are shown. */
 const SUGGESTIONS_MAX = 30;
 
 interface Props {
-  /** Where the page finds it. */
+  /** Receives this component's instance. */
   handle: { current: Composer | null };
-  /** It is there, before the first picture. */
+  /** Called after mounting, before the first paint. */
   onMount: () => void;
   conversation: ActiveConversation;
   session: ChatSession;
-  /** Something was said, and is to be seen. */
+  /** Called after a message or command was submitted. */
   onSent: () => void;
-  /** Somebody asks for the list of keys. */
+  /** Opens the list of keyboard shortcuts. */
   onKeys: () => void;
-  /** A password is about to be typed. */
+  /** Called when the user starts to type a command that takes a password. */
   onPassword: (intent: PasswordIntent) => void;
 }
 
 interface Suggestions {
   names: string[];
-  /** -1: none yet. */
+  /** The index of the selected name, or -1. */
   at: number;
 }
 
@@ -44,7 +45,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
   #isComposing = false;
   /** Whether a physical Shift key is held. */
   #isShiftDown = false;
-  /** What the session was told last, and when. */
+  /** The draft that was last synced to the session. */
   #syncedText = "";
   #syncedAt = 0;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
@@ -53,7 +54,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     this.#area.current?.focus();
   }
 
-  /** Hands on what was not handed on yet. To be called before anything that may lead elsewhere. */
+  /** Syncs pending edits to the session. Call it before any action that may switch conversations. */
   flush = (): void => {
     clearTimeout(this.#flushTimer);
     this.#flushTimer = undefined;
@@ -91,7 +92,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     if (isOther || (conversation.draft !== this.#syncedText && !isWriting)) this.#loadDraft(conversation);
   }
 
-  /** Puts the draft of the session into the box. */
+  /** Shows the session's draft in the text area. */
   #loadDraft(active: ActiveConversation) {
     const { draft } = active;
     this.#mask(active);
@@ -105,7 +106,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     fit(area);
   }
 
-  /** Puts another text in, so that the browser can undo it. Only the difference is touched. */
+  /** Replaces the text as an edit that the browser can undo. Only the part that differs is replaced. */
   #write({ text, at }: TextAndCursor) {
     const area = this.#area.current;
     if (!area) return;
@@ -118,7 +119,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     const piece = text.slice(from, text.length - rest);
     area.focus();
     area.setSelectionRange(from, value.length - rest);
-    // Browsers take a second for a long piece.
+    // A long undoable insertion takes browsers about a second.
     if (piece.length > UNDOABLE_LENGTH || !insert(piece)) area.value = text;
     area.setSelectionRange(at, at);
     this.#onInput();
@@ -144,7 +145,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     this.#suggest();
   };
 
-  /** Offers names while a word with a mark is typed: `@co`, `#de`, `/jo`. */
+  /** Shows suggestions while a word with a prefix is typed: `@co`, `#de`, `/jo`. */
   #suggest() {
     const typed = this.#typed();
     const word = this.#isComposing || typed.text.length > THROTTLE_LENGTH ? "" : wordOf(typed);
@@ -159,7 +160,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     this.setState({ suggestions: null });
   }
 
-  /** Tab: completes the word as far as all names agree, then offers them. Returns whether it did anything. */
+  /** Handles Tab: completes the common prefix, then lists the candidates. Returns whether there were any. */
   #complete(): boolean {
     const typed = this.#typed();
     const word = wordOf(typed);
@@ -199,7 +200,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     return !event.ctrlKey && !event.altKey && !event.metaKey && !hasShift;
   }
 
-  /** Keys for the names on offer. Returns whether it was one. */
+  /** Handles keys for the suggestion list. Returns whether the key was handled. */
   #onSuggestionKey(event: KeyboardEvent): boolean {
     const { suggestions } = this.state;
     if (!suggestions || !this.#isPlain(event)) return false;
@@ -216,7 +217,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     return true;
   }
 
-  /** Keys for the text. Returns whether it was one that the browser does not know. */
+  /** Handles keys for the text area. Returns whether the key was handled. */
   #onTextKey(event: KeyboardEvent, area: HTMLTextAreaElement): boolean {
     if ((event.key === "Enter" && event.altKey) || (event.key === "j" && event.ctrlKey)) {
       return insert("\n");
@@ -237,7 +238,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     }
   }
 
-  /** Brings back an earlier text, if the arrow key leads out of the present one. */
+  /** Steps through the input history if the arrow key would move the cursor out of the text. */
   #recall(area: HTMLTextAreaElement, by: -1 | 1): boolean {
     const { value, selectionStart, selectionEnd } = area;
     const isOneRow = !value.includes("\n") && area.scrollHeight < 2 * rowOf(area);
@@ -248,14 +249,14 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     return true;
   }
 
-  /** Says what stands in the box, or carries it out. What could not be understood stays in it. */
+  /** Sends the draft or runs it as a command. An invalid command stays in the composer. */
   send = () => {
     const { session, onSent, onKeys } = this.props;
     const now = () => session.show({ count: 0, last: null }).active;
     this.flush();
     const submitted = this.#syncedText;
     const before = now();
-    // Somebody, or nobody, was found since the last picture: the new text in the box was not to be said.
+    // The draft was replaced since the last render, as after a user lookup. The user didn't mean to send this one.
     if (before && before.draft !== submitted) {
       this.#loadDraft(before);
       return;
@@ -268,7 +269,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
     }
     const conversation = now();
     if (conversation) this.#loadDraft(conversation);
-    // A text that was not understood is still in the box. It may be a password, so it is not remembered.
+    // An invalid command is still in the composer. It may contain a password, so keep it out of the history.
     if (this.#syncedText !== submitted && !before?.draft_has_password) this.#history.add(submitted);
     this.setState({ suggestions: null });
     onSent();
@@ -338,7 +339,7 @@ export class Composer extends Component<Props, { suggestions: Suggestions | null
 
 const suggestionId = (at: number) => `offer-${String(at)}`;
 
-/** Puts a text in the place of what is selected. No newer way lets the browser undo it. */
+/** Replaces the selection. `execCommand` is deprecated, but no other API preserves undo. */
 // eslint-disable-next-line @typescript-eslint/no-deprecated
 const insert = (text: string) => document.execCommand(text ? "insertText" : "delete", false, text);
 
@@ -347,7 +348,7 @@ const isIos = () => isMac() && (navigator.maxTouchPoints > 1 || !navigator.userA
 
 const rowOf = (area: HTMLTextAreaElement) => Number.parseFloat(getComputedStyle(area).lineHeight) || 24;
 
-/** Lets the box grow with its text where the style sheet can't. */
+/** Resizes the text area to its content in browsers without `field-sizing`. */
 function fit(area: HTMLTextAreaElement) {
   if (CSS.supports("field-sizing", "content")) return;
   area.style.height = "auto";

@@ -1,23 +1,23 @@
-// Earlier texts, which the arrow keys bring back as in the terminal.
+// The composer's input history, which the arrow keys step through as in the terminal client.
 
-/** Most texts that are remembered. */
+/** The most entries that are remembered. */
 const ENTRIES_MAX = 200;
 
 export class InputHistory {
   #texts: string[] = [];
-  /** Which of them is in the box; beyond the last: a new one. */
+  /** The index of the entry in the composer. One past the end means the unsent draft. */
   #at = 0;
-  /** The new one, while an older one is in the box. */
+  /** The unsent draft, saved while an older entry is shown. */
   #draft = "";
 
-  /** Remembers a text that left the box. */
+  /** Records a submitted text. */
   add(text: string): void {
     if (text.trim() && this.#texts.at(-1) !== text) this.#texts.push(text);
     if (this.#texts.length > ENTRIES_MAX) this.#texts.shift();
     this.#at = this.#texts.length;
   }
 
-  /** The text before or after the one in the box; null: there is none. A text that was changed counts as new. */
+  /** Returns the previous or next entry, or null if there is none. An edited entry becomes the unsent draft. */
   step(by: -1 | 1, text: string): string | null {
     if (text !== this.#texts[this.#at]) {
       this.#at = this.#texts.length;

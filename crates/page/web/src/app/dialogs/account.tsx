@@ -1,4 +1,4 @@
-// My account: a guest keeps it with a password. Everybody else sees where he is logged in, and can end that.
+// The "My account" dialog. Guests register here; registered users change their password and log out devices.
 
 import { useEffect, useState } from "preact/hooks";
 import type { DeviceSummary } from "../../types";
@@ -9,10 +9,10 @@ import { Dialog } from "../components/dialog";
 import type { ChatSession } from "../chat-session";
 import { formatDay, formatTime } from "../util/time-format";
 
-/** Why somebody opened this, and what he has typed for it already. */
+/** The password command that opened the dialog, with the arguments typed so far. */
 export interface PasswordIntent {
   to: "register" | "log_in" | "change";
-  /** Empty, if he keeps the name he has. */
+  /** Empty if the command takes no name. */
   name: string;
   password: string;
 }
@@ -20,7 +20,7 @@ export interface PasswordIntent {
 /** Trailing spaces are part of a password, but a line break that was pasted with it is not. */
 const firstLine = (pasted: string) => pasted.replace(/[\r\n].*/s, "");
 
-/** If a password is begun in the box, this takes it over, so that nobody sees it: `/login ann `. */
+/** Recognizes the start of a password command, such as `/login ann `, so that a masked field can take over. */
 export function passwordIntentOf(typed: string): PasswordIntent | null {
   const present = /^\s*\/pass(?:word|wd)?\s+(.*)$/is.exec(typed)?.[1];
   if (present !== undefined) return { to: "change", name: "", password: firstLine(present) };
@@ -35,7 +35,7 @@ interface Props {
   me: string;
   now: number;
   intent: PasswordIntent | undefined;
-  /** Forgets the account in this browser. */
+  /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
   onClose: () => void;
 }
@@ -44,7 +44,7 @@ export function AccountDialog({ session, me, now, intent, leave, onClose }: Prop
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const { devices, resets } = session.accountState();
   const login = intent?.to === "log_in" ? intent : undefined;
-  // This may be begun before it is known whether the account has a password.
+  // The form may open before it is known whether the account has a password.
   const change = intent?.to === "change" ? intent : undefined;
   return (
     <Dialog name="My account" variant="middle" onClose={onClose}>
@@ -105,7 +105,7 @@ function RegisterForm({
   name: string;
   given: string;
 }) {
-  // A name with a mark was given because the name itself is somebody else's. It cannot be kept.
+  // A nickname has a `~` suffix if the plain name belongs to someone else. It can't be registered.
   const [name, setName] = useState(known.includes("~") ? "" : known);
   const [password, setPassword] = useState(given);
   return (
@@ -192,7 +192,7 @@ function Devices({ session, devices, now }: { session: ChatSession; devices: Dev
 interface ChangeProps {
   session: ChatSession;
   me: string;
-  /** What was already typed of the present one. */
+  /** The part of the current password that was typed in the composer. */
   given: string | undefined;
 }
 
@@ -213,7 +213,7 @@ function ChangePassword({ session, me, given }: ChangeProps) {
           setChanged(true);
         }}
       >
-        {/* Tells whoever keeps passwords whose it is. */}
+        {/* Tells password managers whose password this is. */}
         <input type="text" value={me} autocomplete="username" hidden readOnly />
         <Field
           name="Current password"

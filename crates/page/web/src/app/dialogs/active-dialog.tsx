@@ -1,4 +1,4 @@
-// What is open over the page: one thing at a time.
+// Renders the dialog that is currently open. Only one is open at a time.
 
 import type { ComponentChildren } from "preact";
 import type { Action, Snapshot } from "../../types";
@@ -21,10 +21,10 @@ export type DialogState =
   | "group"
   | "owner"
   | "chat_name"
-  /** Into the room in front, or into the cluster alone. */
+  /** `invite` preselects the active room; `invite_all` doesn't. */
   | "invite"
   | "invite_all"
-  /** The lists, if there is no room for them beside the conversation. */
+  /** The sidebar and the member list as drawers, on narrow screens. */
   | "list"
   | "crowd"
   /** The list of conversations, reached by Back. */
@@ -40,12 +40,12 @@ interface Props {
   open: DialogState;
   snapshot: Snapshot;
   session: ChatSession;
-  /** Forgets the account in this browser. */
+  /** Logs out and deletes the account's data from this browser. */
   leave: () => void;
   list: ComponentChildren;
   memberList: ComponentChildren;
   act: (act: Action) => void;
-  /** Does something that leads to another conversation. */
+  /** Closes the dialog and performs an action that switches conversations. */
   go: (act: Action) => void;
   command: (text: string) => void;
   setOpen: (open: DialogState | null) => void;
@@ -107,7 +107,7 @@ export function ActiveDialog(props: Props) {
       />
     );
   }
-  // In a conversation of two, the card of the other one is that of the conversation.
+  // In a direct conversation, the other user's card is the conversation's card.
   if (open.what === "room" || "person" in conversation.id) {
     const isMuted = snapshot.conversations.some((entry) => entry.is_active && entry.is_muted);
     const mute = () => {
@@ -138,7 +138,7 @@ export function ActiveDialog(props: Props) {
       room={conversation.id.room}
       role={conversation.role}
       now={now}
-      // By the account, since somebody else may have the name by now.
+      // Use the account, because the nickname may belong to someone else by now.
       write={() => go({ open: { person: account } })}
     />
   );

@@ -1,4 +1,4 @@
-// The cluster, for its owner: its people and its rooms, and what only he may do with them.
+// The owner's "Manage people and rooms" dialog: roles, suspensions, password resets and rooms without moderators.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -18,7 +18,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Most rows that are drawn at once. Others are found by typing some of their letters. */
+/** The most rows that are shown. Searching finds the others. */
 const ROWS_MAX = 200;
 
 export function AdminDialog({ session, now, invite, onClose }: Props) {

@@ -1,4 +1,4 @@
-// A private room in one step: name the people, and it is there.
+// The dialog that creates a private group from a list of users.
 
 import { useState } from "preact/hooks";
 import type { Snapshot } from "../../types";
@@ -7,12 +7,12 @@ import { Dialog } from "../components/dialog";
 
 interface Props {
   snapshot: Snapshot;
-  /** Carries out a command as if it were typed. */
+  /** Runs a slash command. */
   command: (text: string) => void;
   onClose: () => void;
 }
 
-/** Most people to choose from: others are typed. */
+/** The most users that are suggested. Others can be typed. */
 const SUGGESTIONS_MAX = 40;
 
 export function NewGroupDialog({ snapshot, command, onClose }: Props) {

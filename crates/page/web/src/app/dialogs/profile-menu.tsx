@@ -1,4 +1,4 @@
-// What opens beside one's own name: what one is called, what calls one, and how the page looks on this device.
+// The profile menu: nickname, away status, notification settings and theme.
 
 import { useEffect, useState } from "preact/hooks";
 import { askToNotify, canNotify, mayNotify, playSound } from "../notifications";
@@ -17,11 +17,11 @@ interface ProfileMenuProps extends CardProps {
   session: ChatSession;
   me: string;
   isAway: boolean;
-  /** Opens something else in the place of this. */
+  /** Replaces this menu with another dialog. */
   open: (what: "keys" | "owner" | { what: "account" }) => void;
 }
 
-/** My own card, and how the page behaves on this device. */
+/** The user's own card, with this device's preferences. */
 export function ProfileMenu({ beside, onClose, command, session, me, isAway, open }: ProfileMenuProps) {
   const [nick, setNick] = useState(me);
   const [theme, setTheme] = useState(localSettings.theme);

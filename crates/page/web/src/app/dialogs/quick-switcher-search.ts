@@ -1,4 +1,4 @@
-// What typed letters mean: all conversations, narrowed down as in the terminal.
+// Fuzzy search for the quick switcher. It ranks conversations like the terminal client does.
 
 import type { ConversationSummary, DirectoryRoom } from "../../types";
 import { conversationKey } from "../chat-session";
@@ -42,7 +42,7 @@ export function search(
 const MATCHES_MAX = 200;
 const NO_MATCH = 5;
 
-/** How well a name fits: 0 is whole, then how it begins, how a word in it begins, anywhere, the letters in order. */
+/** Ranks a match, best first: exact (0), prefix, prefix of a word, substring, subsequence. */
 function fit(name: string, letters: string): number {
   if (name === letters) return 0;
   if (name.startsWith(letters)) return 1;

@@ -1,4 +1,5 @@
-// Ctrl-K: finds any conversation or listed room by part of its name. It never creates a room itself.
+// The quick switcher (Ctrl-K): finds any conversation or listed room by part of its name. It never creates a room
+// itself.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Action, ConversationSummary } from "../../types";

@@ -1,4 +1,4 @@
-// The keys, for whoever asks.
+// The dialog that lists the keyboard shortcuts.
 
 import { SHORTCUTS, labelOf } from "../input/shortcuts";
 import { Dialog } from "../components/dialog";

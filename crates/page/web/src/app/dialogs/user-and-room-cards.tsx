@@ -1,4 +1,4 @@
-// What opens beside a button: about somebody, about a conversation.
+// Popover cards for a user and for a conversation, with moderation actions and room settings.
 
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
@@ -14,7 +14,7 @@ import type { ChatSession } from "../chat-session";
 export interface CardProps {
   beside: DOMRect;
   onClose: () => void;
-  /** Carries out a command as if it were typed. */
+  /** Runs a slash command. */
   command: (text: string) => void;
 }
 
@@ -22,26 +22,26 @@ interface UserCardProps extends CardProps {
   session: ChatSession;
   account: string;
   nick: string;
-  /** What is known of him if he is in the room. */
+  /** Their membership, if they are in the room. */
   person: Member | undefined;
   /** The ID of the room in which the card was opened. */
   room: string;
-  /** My rank in this room; null: it is not known, so offer everything. */
+  /** The current user's role in this room. If it is unknown (null), every action is offered. */
   role: ActiveConversation["role"];
   now: number;
   write: () => void;
 }
 
-/** Closes the card and does what it was opened for. */
+/** Makes click handlers that close the card and run a command. */
 export const closeAndRun = (close: () => void, command: (text: string) => void) => (text: string) => () => {
   close();
   command(text);
 };
 
-/** Somebody. */
+/** The card of another user. */
 export function UserCard(props: UserCardProps) {
   const { beside, onClose, command, session, account, nick, person, room, role, now, write } = props;
-  // Asks whether the cluster is mine.
+  // Loads whether the current user is the owner.
   useEffect(() => session.act({ account: "load_account" }), [session]);
   const runs = closeAndRun(onClose, command);
   const isGone = !person || (person.presence !== "online" && "offline" in person.presence);
@@ -123,7 +123,7 @@ function Moderation({ session, room, person: { account, nick, role }, runs }: Mo
   );
 }
 
-/** Commands that only few people need. */
+/** A collapsed section for rarely used actions. */
 function More({ name, children }: { name: string; children: ComponentChildren }) {
   return (
     <details>
@@ -154,7 +154,7 @@ function PresenceText({ person, now }: { person: Member; now: number }) {
 
 interface RoomProps extends CardProps {
   conversation: ActiveConversation;
-  /** How the room is, in the words of `/room`. */
+  /** The room's settings, as arguments of `/room`. */
   rules: string[];
   isMuted: boolean;
   mute: () => void;
@@ -162,7 +162,7 @@ interface RoomProps extends CardProps {
   invite: () => void;
 }
 
-/** A conversation. */
+/** The card of a room or direct conversation. */
 export function RoomCard(props: RoomProps) {
   const { beside, onClose, command, conversation, rules, isMuted, mute, leave, invite } = props;
   const [topic, setTopic] = useState(conversation.topic);
@@ -219,10 +219,10 @@ interface RoomSettingsProps extends Pick<RoomProps, "conversation" | "rules" | "
   runs: (text: string) => () => void;
 }
 
-/** Settings of the room, for its ops. */
+/** The room's settings, for moderators. */
 function RoomSettings({ conversation, rules, command, runs }: RoomSettingsProps) {
   const [name, setName] = useState(conversation.name);
-  // The servers tell the settings at most once a second. Until then a switch stays as it was turned.
+  // Servers report settings at most once a second, so switches update optimistically.
   const [toggled, setToggled] = useState<string[]>([]);
   useEffect(() => setToggled([]), [rules.join()]);
   const [isOpening, setOpening] = useState(false);
@@ -278,7 +278,7 @@ function RoomSettings({ conversation, rules, command, runs }: RoomSettingsProps)
   );
 }
 
-/** The link takes a new person to that room, once he has given a name. */
+/** Copies a link that opens this room. A newcomer is asked for a nickname first. */
 function CopyLink({ room }: { room: string }) {
   const [isCopied, setCopied] = useState(false);
   return (
@@ -288,7 +288,7 @@ function CopyLink({ room }: { room: string }) {
   );
 }
 
-/** Something that is on or off. */
+/** An on/off switch. */
 export function Switch({
   name,
   isOn,

@@ -1,8 +1,8 @@
-// A list that is a single stop of the Tab key. The arrow keys move in it.
+// Roving tabindex: a list is a single Tab stop, and the arrow keys move the focus within it.
 
 import { useState } from "preact/hooks";
 
-/** `keys`: all rows in their order; `first`: where one enters the list. */
+/** `keys` identifies the rows, in order. `first` is the row that gets the focus initially. */
 export function useRovingFocus(keys: string[], first: string | undefined) {
   const [last, setLast] = useState("");
   const stop = keys.includes(last) ? last : (first ?? keys[0]);

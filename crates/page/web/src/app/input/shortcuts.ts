@@ -1,11 +1,11 @@
-// What each key does that belongs to no field. Keys of the text are the box's.
+// Global keyboard shortcuts. The composer handles its own editing keys.
 
 export const isMac = () => /Mac|iPhone|iPad/.test(navigator.userAgent);
 
 /** The modifier of the shortcuts with a letter or digit. On a Mac, Option types characters such as `@` and `ą`. */
 export const shortcutKey = () => (isMac() ? "Control" : "Alt");
 
-/** How a shortcut of `KEYS` is written on this system. */
+/** Formats a shortcut from `SHORTCUTS` for this platform. */
 export const labelOf = (keys: string) =>
   isMac() ? keys.replace("Ctrl", "⌘").replace("Alt ↑", "⌥ ↑").replace("Alt", "⌃") : keys;
 
@@ -19,18 +19,18 @@ export type Shortcut =
   | { nth: number }
   | { by: -1 | 1 }
   | { scroll: ScrollStep }
-  /** The letter is meant for the box. */
+  /** A printable key, which should move the focus to the composer. */
   | "write";
 
 /** Where a key was pressed. */
 export interface KeyContext {
-  /** Whether it would change a text there. */
+  /** Whether the focus is in the composer. */
   isText: boolean;
-  /** Whether nothing stands in the box. */
+  /** Whether the composer is empty. */
   isEmpty: boolean;
 }
 
-/** All keys, for the help. */
+/** All shortcuts and their descriptions, for the help dialog. */
 export const SHORTCUTS: [string, string][] = [
   ["Ctrl K", "Jump to a conversation, or join a room"],
   ["Alt A", "Next unread conversation"],
@@ -46,10 +46,10 @@ export const SHORTCUTS: [string, string][] = [
   ["Tab", "Complete a name or command"],
 ];
 
-/** The commands that ask for them. */
+/** The slash commands that open that dialog. */
 export const SHORTCUTS_COMMANDS = ["/help keys", "/keys"];
 
-/** The letter or digit of a key, also on keyboards with other letters, and where Alt makes other signs. */
+/** A key's letter or digit. Falls back to the physical key on non-Latin layouts and where Alt types a symbol. */
 function letterOf({ key, code }: KeyboardEvent): string {
   return /^[a-z0-9]$/i.test(key) ? key.toLowerCase() : code.replace(/^(Key|Digit)/, "").toLowerCase();
 }
@@ -68,7 +68,7 @@ export function shortcutFor(event: KeyboardEvent, { isText, isEmpty }: KeyContex
     if (letterOf(event) === "k") return "jump";
     if (!isMac() || event.metaKey) return null;
     const shortcut = shortcutOf(event);
-    // Within a text, Control and a letter move the cursor or edit.
+    // In a draft, Control with a letter is an editing key.
     return isText && !isEmpty && typeof shortcut === "string" ? null : shortcut;
   }
   if (event.getModifierState("AltGraph")) return null;

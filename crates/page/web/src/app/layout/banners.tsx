@@ -1,11 +1,11 @@
-// What a person must know now: that no server answers, that the session is over, and once whether he wants calls.
+// Banners above the timeline: connection problems, and a one-time offer to enable notifications.
 
 import type { ConnectionState } from "../../types";
 import { askToNotify } from "../notifications";
 import { localSettings } from "../local-settings";
 import { formatDuration } from "../util/time-format";
 
-/** How long there is no server before a person is told. A fail-over mostly takes less. */
+/** How long an outage lasts before the banner appears. Most failovers are faster. */
 const BANNER_DELAY_MS = 2000;
 
 export function ConnectionBanner({
@@ -39,7 +39,7 @@ export function ConnectionBanner({
   return (
     <div class="notice warm" role="status">
       <div>
-        {/* The seconds are not read out each time. */}
+        {/* Screen readers should not announce every tick. */}
         <p>
           Reconnecting… No server has responded for <span aria-live="off">{formatDuration(sinceMs)}</span>.
           Your messages will be sent once you are connected.
@@ -54,7 +54,7 @@ export function ConnectionBanner({
   );
 }
 
-/** Shown after the first call, when it is clear what it is about. */
+/** Shown after the first mention or direct message, when its purpose is clear. */
 export function NotificationBanner({ onDone }: { onDone: () => void }) {
   return (
     <div class="notice" role="status">

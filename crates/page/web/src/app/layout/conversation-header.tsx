@@ -1,4 +1,4 @@
-// The conversation in front, and what it is about. If there is no room for the lists beside it, the ways to them.
+// The header with the conversation's name and topic. On narrow screens it has buttons for the sidebar and members.
 
 import type { ActiveConversation, ConversationSummary } from "../../types";
 import { Icon } from "../components/icon";

@@ -1,4 +1,4 @@
-// The people of a room: who is here, who is away and since when.
+// A room's member list, grouped by presence.
 
 import type { MemberList, Member } from "../../types";
 import { nickColorClass } from "../util/nick-color";
@@ -62,10 +62,10 @@ function noteOf(person: Member, me: string, now: number): string {
   return absenceOf(person, now);
 }
 
-/** How long somebody has not been here, if that is known. */
+/** How long a member has been away or offline. Empty if that is unknown. */
 export function absenceOf({ presence: state }: Member, now: number): string {
   if (state === "online") return "";
   const since = "away" in state ? state.away.since_ms : state.offline.since_ms;
-  // Seconds would only flicker.
+  // Round up to a minute, so that the text doesn't change every second.
   return since && now ? formatDuration(Math.max(now - since, 60_000)) : "";
 }

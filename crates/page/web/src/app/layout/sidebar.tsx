@@ -1,4 +1,4 @@
-// The list: rooms, then people, each with its number of new lines.
+// The sidebar: rooms and direct messages, with their unread counts.
 
 import type { ConversationId, ConversationSummary, Snapshot } from "../../types";
 import { Icon } from "../components/icon";
@@ -17,7 +17,7 @@ interface Props {
   invite: () => void;
   /** Lets the owner name the chat. */
   rename: () => void;
-  /** Opens what concerns oneself. */
+  /** Opens the profile menu. */
   me: (beside: Element) => void;
 }
 
@@ -130,7 +130,7 @@ function Count({ lines, what, kind }: { lines: number; what: string; kind: strin
   );
 }
 
-/** The sign of a room for those who are let in. */
+/** The lock icon of a private room. */
 export function PrivateIcon() {
   return (
     <svg class="closed" viewBox="0 0 16 16" role="img" aria-label="private">

@@ -1,4 +1,4 @@
-// The page by keyboard, for screen readers, in both colours, on a phone and in small windows.
+// Accessibility: keyboard use, screen readers, both themes, phones and small windows.
 
 import axe from "axe-core";
 import type { Page } from "playwright-core";
@@ -7,13 +7,13 @@ import { composer, rendered, heading, receive, timeline, PHONE, site } from "./h
 
 const chatty = await site();
 
-/** The rules that other colours can break. */
+/** The axe rules that depend on the theme. */
 const COLOURS = ["color-contrast", "link-in-text-block"];
 
-/** What axe finds, by all of its rules or by some. */
+/** Runs axe with the given rules, or with all of them. */
 const axeViolations = (page: Page, rules?: string[]) =>
   page.evaluate(async (rules) => {
-    // Elements that appear late are there, too.
+    // Also check elements that appear after a delay.
     for (const animation of document.getAnimations()) animation.finish();
     const { violations } = await (window as unknown as { axe: typeof axe }).axe.run(document, {
       resultTypes: ["violations"],
@@ -22,7 +22,7 @@ const axeViolations = (page: Page, rules?: string[]) =>
     return violations.map(({ id, nodes }) => [id, ...nodes.map((node) => node.html.slice(0, 120))]);
   }, rules);
 
-test("keys lead to every conversation", async () => {
+test("keyboard shortcuts reach every conversation", async () => {
   const page = await chatty.open();
   const after = async (...keys: string[]) => {
     for (const key of keys) await page.keyboard.press(key);
@@ -38,7 +38,7 @@ test("keys lead to every conversation", async () => {
   expect(await composer(page).inputValue()).toBe("hi");
 });
 
-test("lines are read out that come, and not all those of a conversation that opens", async () => {
+test("screen readers announce incoming messages, but not the history of a newly opened conversation", async () => {
   const page = await chatty.open();
   await timeline(page).evaluate((timeline) => {
     let heard = 0;
@@ -56,7 +56,7 @@ test("lines are read out that come, and not all those of a conversation that ope
   expect(await timeline(page).getAttribute("data-heard")).toBe("1");
 });
 
-test("the list is one stop of the Tab key, and the arrows walk in it", async () => {
+test("the conversation list is one Tab stop, and the arrow keys move within it", async () => {
   const page = await chatty.open();
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
   await page.getByRole("button", { name: "Jump to" }).focus();
@@ -73,7 +73,7 @@ test("the list is one stop of the Tab key, and the arrows walk in it", async () 
   }
 });
 
-test("what opens gives the focus back", async () => {
+test("closing a dialog restores the focus", async () => {
   const page = await chatty.open();
   const about = page.getByRole("button", { name: "About deck" });
   await about.click();
@@ -82,7 +82,7 @@ test("what opens gives the focus back", async () => {
   expect(await page.locator("dialog").count()).toBe(0);
 });
 
-test("colours follow the system, or the switch, which is kept", async () => {
+test("the theme follows the system until the user chooses one, which survives a reload", async () => {
   const page = await chatty.open("/", { colorScheme: "dark" });
   const theme = () => page.evaluate(() => document.documentElement.dataset.theme);
   expect(await theme()).toBe("dark");
@@ -93,12 +93,12 @@ test("colours follow the system, or the switch, which is kept", async () => {
   expect(await theme()).toBe("light");
 });
 
-test("a phone that is held sideways does not zoom into the box", async () => {
+test("a phone in landscape does not zoom into the composer", async () => {
   const page = await chatty.open("/", { ...PHONE, viewport: { width: 750, height: 340 } });
   expect(await composer(page).evaluate((composer) => getComputedStyle(composer).fontSize)).toBe("16px");
 });
 
-test("all that unfolds in a card at the foot of the page can be clicked", async () => {
+test("an expanded card near the bottom stays inside the window", async () => {
   const page = await chatty.open("/?scene=owner", { viewport: { width: 1280, height: 600 } });
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByText("Moderate").click();
@@ -107,7 +107,7 @@ test("all that unfolds in a card at the foot of the page can be clicked", async 
   expect((last?.y ?? 600) + (last?.height ?? 0)).toBeLessThan(600);
 });
 
-test("whoever zooms in four times still reaches rooms and names, and reads long ones", async () => {
+test("at 400% zoom, rooms and suggestions are reachable and long names wrap", async () => {
   const page = await chatty.open("/", { viewport: { width: 320, height: 200 } });
   await page.evaluate(() => window.fake.receive("M".repeat(32), "soup?"));
   await rendered(page);
@@ -118,7 +118,7 @@ test("whoever zooms in four times still reaches rooms and names, and reads long 
   expect((await page.locator("dialog .rooms").boundingBox())?.height).toBeGreaterThan(100);
 });
 
-test("where the door is higher than the window, one scrolls to the way in", async () => {
+test("the login screen scrolls in a short window", async () => {
   const page = await chatty.open("/?scene=enter", { viewport: { width: 640, height: 300 } });
   await page.mouse.move(320, 150);
   await page.mouse.wheel(0, 1000);
@@ -128,7 +128,7 @@ test("where the door is higher than the window, one scrolls to the way in", asyn
   });
 });
 
-test("on a phone the list is behind a button with the count of calls", async () => {
+test("on a phone the sidebar opens from a button that shows the mention count", async () => {
   const page = await chatty.open("/", PHONE);
   await page.getByRole("button", { name: "Conversations, 3 mentions" }).tap();
   await page.getByRole("button", { name: /^watch-plan, 2 mentions|^watch-plan/ }).tap();
@@ -139,20 +139,20 @@ test("on a phone the list is behind a button with the count of calls", async () 
 });
 
 test.each([
-  ["the page", "/", ""],
-  ["troubles", "/?scene=trouble", ""],
-  ["the entrance", "/?scene=enter", ""],
-  ["the entrance where no guests come in", "/?scene=shut", ""],
-  ["a device that was taken back", "/?scene=locked", ""],
-  ["jumping", "/", "Control+k"],
+  ["the app", "/", ""],
+  ["error states", "/?scene=trouble", ""],
+  ["the login screen", "/?scene=enter", ""],
+  ["the login screen without guests", "/?scene=shut", ""],
+  ["the login screen of a logged-out device", "/?scene=locked", ""],
+  ["the quick switcher", "/", "Control+k"],
   ["the room directory", "/", "Browse or create"],
   ["a confirmation", "/?scene=owner", "About deck > Room settings > Delete room"],
-  ["a group", "/", "Browse or create > start a private group"],
-  ["a closed room", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
-  ["somebody", "/?scene=owner", "cook > Moderate"],
-  ["an account", "/?scene=owner", "bosun profile and settings > My account > Change password"],
-  ["the cluster", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
-])("axe finds nothing wrong with %s, light or dark", async (_, path, way) => {
+  ["the new group dialog", "/", "Browse or create > start a private group"],
+  ["a private room's settings", "/?scene=owner", "watch-plan > About watch-plan > Room settings"],
+  ["a user's card", "/?scene=owner", "cook > Moderate"],
+  ["the account dialog", "/?scene=owner", "bosun profile and settings > My account > Change password"],
+  ["the admin dialog", "/?scene=owner", "bosun profile and settings > Manage people and rooms > stowaway"],
+])("axe finds no violations in %s, light or dark", async (_, path, way) => {
   const page = await chatty.open(path);
   for (const step of way.split(" > ").filter(Boolean)) {
     if (step.startsWith("Control")) await page.keyboard.press(step);

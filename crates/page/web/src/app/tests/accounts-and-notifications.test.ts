@@ -1,4 +1,4 @@
-// Who one is, what one may do, whom one writes to, and what one is called.
+// Accounts, passwords, owner actions, direct messages and notifications.
 
 import { expect, test } from "vitest";
 import { sentActions, composer, rendered, heading, receive, site } from "./helpers";
@@ -7,7 +7,7 @@ declare global {
   interface Window {
     /** Notifications that were shown. */
     notified: { title: string; body: string; onclick: () => void }[];
-    /** Notes that wait until the page may sound. */
+    /** The number of notes queued while audio is suspended. */
     notes: number;
   }
 }
@@ -23,7 +23,7 @@ test("where guests are not allowed, a visitor without an invitation can only log
   expect(await asked("/?scene=shut#deck")).toEqual(["Nickname", "Password"]);
 });
 
-test("a password is no text, and what is wrong with it is told where it is typed", async () => {
+test("registering shows errors in the form, and the password never becomes a draft", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "My account" }).click();
@@ -41,7 +41,7 @@ test("a password is no text, and what is wrong with it is told where it is typed
   );
 });
 
-test("a password that is begun in the box goes on where nobody sees it", async () => {
+test("typing /login in the composer continues in a password field", async () => {
   const page = await chatty.open();
   await composer(page).pressSequentially("/login ann correct horse");
   expect(await page.getByLabel("Password").inputValue()).toBe("correct horse");
@@ -49,14 +49,14 @@ test("a password that is begun in the box goes on where nobody sees it", async (
   expect(JSON.stringify(await sentActions(page))).not.toContain("horse");
 });
 
-test("another password that is begun in the box goes on there, too", async () => {
+test("typing /password in the composer continues in a password field", async () => {
   const page = await chatty.open();
   await composer(page).pressSequentially("/password old horse");
   expect(await page.getByLabel("Current password").inputValue()).toBe("old horse");
   expect(JSON.stringify(await sentActions(page))).not.toContain("horse");
 });
 
-test("whoever opens a room hears before that its old lines are open then, too", async () => {
+test("making a room public first warns that its history becomes readable", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: /^watch-plan/ }).click();
   await page.getByRole("button", { name: "About watch-plan" }).click();
@@ -68,7 +68,7 @@ test("whoever opens a room hears before that its old lines are open then, too", 
   expect(await sentActions(page)).toContainEqual({ run_command: "/room open" });
 });
 
-test("the owner frees the name of somebody who is gone", async () => {
+test("the owner can release the name of an offline user", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByText("Owner actions").click();
@@ -78,7 +78,7 @@ test("the owner frees the name of somebody who is gone", async () => {
   expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-mate" } });
 });
 
-test("among all people, too, the owner frees the names of guests who are away, and no others", async () => {
+test("the owner's user list offers to release only the names of offline guests", async () => {
   const page = await chatty.open("/?scene=owner");
   await page.getByRole("button", { name: "bosun profile and settings" }).click();
   await page.getByRole("button", { name: "Manage people and rooms" }).click();
@@ -91,7 +91,7 @@ test("among all people, too, the owner frees the names of guests who are away, a
   expect(await sentActions(page)).toContainEqual({ account: { release_name: "account-skipper" } });
 });
 
-test("a private group is made of those who are clicked and those who are typed", async () => {
+test("a private group includes both selected and typed users", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: "Browse or create" }).click();
   await page.getByRole("button", { name: "start a private group" }).click();
@@ -101,7 +101,7 @@ test("a private group is made of those who are clicked and those who are typed",
   expect(await sentActions(page)).toContainEqual({ run_command: "/group cook ann @bob" });
 });
 
-test("one writes to whom one clicked, whoever has his name by then", async () => {
+test("a user's card opens a direct conversation by account, not by nickname", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^mate/ }).last().click();
   await page.getByRole("button", { name: "Message mate" }).click();
@@ -110,7 +110,7 @@ test("one writes to whom one clicked, whoever has his name by then", async () =>
   expect(await heading(page)).toBe("mate");
 });
 
-test("one reads one's newest name before any server tells it", async () => {
+test("the latest nickname is shown until a server reports it", async () => {
   const page = await chatty.open();
   await composer(page).fill("/nick mate");
   await page.keyboard.press("Enter");
@@ -124,7 +124,7 @@ test("one reads one's newest name before any server tells it", async () => {
   expect(await mate.count()).toBe(1);
 });
 
-test("title and icon tell how many lines call", async () => {
+test("the title and favicon show unread mentions", async () => {
   const page = await chatty.open();
   expect(await page.title()).toBe("(3) deck · chatty");
   await receive(page, "bosun?", { person: "account-cook" });
@@ -133,7 +133,7 @@ test("title and icon tell how many lines call", async () => {
   expect(await page.locator("link[rel=icon]").getAttribute("href")).toBe("/icon-calls.svg");
 });
 
-test("whoever looks elsewhere is notified once he allowed it, and a click leads there", async () => {
+test("a mention notifies only while the window is unfocused, and a click opens the conversation", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
   const notified = () => page.evaluate(() => window.notified.map(({ title, body }) => `${title}: ${body}`));
   await page.evaluate(() => {
@@ -156,7 +156,7 @@ test("whoever looks elsewhere is notified once he allowed it, and a click leads 
   expect(await heading(page)).toBe("galley");
 });
 
-test("a second call is heard, too, where the first one still stands", async () => {
+test("a notification that replaces an earlier one alerts again", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
   const called = await page.evaluate(
     () =>
@@ -174,7 +174,7 @@ test("a second call is heard, too, where the first one still stands", async () =
   expect(called).toMatchObject({ tag: "@account-cook", renotify: true });
 });
 
-test("where only the worker notifies, a call leads to whoever called by his account", async () => {
+test("a service worker notification links to the sender's account", async () => {
   const page = await chatty.open("/", { permissions: ["notifications"] });
   const called = await page.evaluate(
     () =>
@@ -194,11 +194,11 @@ test("where only the worker notifies, a call leads to whoever called by his acco
   expect(called).toEqual({ go: { person: "account-cook" }, link });
 });
 
-test("calls that nobody could hear do not sound all at once later", async () => {
+test("sounds don't pile up while audio is suspended", async () => {
   const page = await chatty.open();
   await page.evaluate(() => {
     window.notes = 0;
-    /** Takes whatever is done with it, as a sound does. */
+    /** A stand-in for any audio node: it accepts every call and property. */
     const sound: () => unknown = new Proxy(() => sound, { get: () => sound, set: () => true });
     const Stub = function () {
       const createOscillator = () => {

@@ -1,11 +1,11 @@
-// What one says: the box, and what becomes of what is typed into it.
+// The composer: drafts, sending, input history and completion.
 
 import { expect, test } from "vitest";
 import { sentActions, composer, rendered, receive, site, texts } from "./helpers";
 
 const chatty = await site();
 
-test("what is half said stays in its conversation", async () => {
+test("each conversation keeps its own draft", async () => {
   const page = await chatty.open();
   await composer(page).pressSequentially("is the soup");
   await page.getByRole("button", { name: /^galley/ }).click();
@@ -15,7 +15,7 @@ test("what is half said stays in its conversation", async () => {
   expect(await composer(page).inputValue()).toBe("is the soup");
 });
 
-test("the first letter that is typed is heard, however soon it comes", async () => {
+test("the composer has the focus as soon as it appears", async () => {
   const page = await chatty.open();
   const watching = await page.addInitScript(() => {
     new MutationObserver((_, seeing) => {
@@ -31,7 +31,7 @@ test("the first letter that is typed is heard, however soon it comes", async () 
   expect(await page.locator("html").getAttribute("lang")).toBe("heard");
 });
 
-test("what is typed right after Enter is a new text", async () => {
+test("text typed right after Enter starts a new draft", async () => {
   const page = await chatty.open();
   await composer(page).focus();
   await page.evaluate(() => {
@@ -49,7 +49,7 @@ test("what is typed right after Enter is a new text", async () => {
   expect((await texts(page)).at(-1)).toMatch(/^one/);
 });
 
-test("a letter that is being composed is not cut off by what happens meanwhile", async () => {
+test("updates don't interrupt IME composition", async () => {
   const page = await chatty.open();
   await composer(page).focus();
   const browser = await page.context().newCDPSession(page);
@@ -64,7 +64,7 @@ test("a letter that is being composed is not cut off by what happens meanwhile",
   expect((await sentActions(page)).at(-1)).toEqual({ set_draft: "日本" });
 });
 
-test("a paste of 100 KB is not told with each key, and said whole", async () => {
+test("a 100 KB draft is not synced on every keystroke, and is sent in full", async () => {
   const page = await chatty.open();
   const drafts = async () =>
     (await sentActions(page)).filter((act) => typeof act === "object" && "set_draft" in act).length;
@@ -85,7 +85,7 @@ test("a paste of 100 KB is not told with each key, and said whole", async () => 
   expect((await texts(page)).at(-1)?.startsWith(long + "!".repeat(20))).toBe(true);
 });
 
-test("the arrows bring back what was said, and what was half said", async () => {
+test("the arrow keys recall sent messages and return to the draft", async () => {
   const page = await chatty.open();
   const values: string[] = [];
   await composer(page).focus();
@@ -101,7 +101,7 @@ test("the arrows bring back what was said, and what was half said", async () => 
   expect(values).toEqual(["two", "one", "one", "two", "thr"]);
 });
 
-test("Enter says nothing that came into the box since it was drawn", async () => {
+test("Enter doesn't send a draft that was replaced since the last render", async () => {
   const page = await chatty.open();
   await composer(page).fill("for the cook");
   await page.evaluate(() => {
@@ -113,7 +113,7 @@ test("Enter says nothing that came into the box since it was drawn", async () =>
   expect(await composer(page).inputValue()).toBe("half said");
 });
 
-test("what was not understood may be a password, and is not brought back", async () => {
+test("an invalid command stays out of the history, because it may contain a password", async () => {
   const page = await chatty.open();
   await composer(page).fill("/logni ann correct horse");
   await page.keyboard.press("Enter");
@@ -123,7 +123,7 @@ test("what was not understood may be a password, and is not brought back", async
   expect(await composer(page).inputValue()).toBe("");
 });
 
-test("Tab completes a name, offers several, and else leads on", async () => {
+test("Tab completes a name, suggestions can be selected, and otherwise Tab moves the focus", async () => {
   const page = await chatty.open();
   await composer(page).pressSequentially("coo");
   await page.keyboard.press("Tab");
@@ -139,7 +139,7 @@ test("Tab completes a name, offers several, and else leads on", async () => {
   ).toBe(true);
 });
 
-test("the box grows to eight rows", async () => {
+test("the composer grows to eight rows", async () => {
   const page = await chatty.open();
   const height = async () => (await composer(page).boundingBox())?.height ?? 0;
   const one = await height();
@@ -149,7 +149,7 @@ test("the box grows to eight rows", async () => {
   expect(Math.round(((await height()) - one) / row)).toBe(7);
 });
 
-test("a line that was not said can be said again or taken away", async () => {
+test("a rejected message shows the reason and can be retried", async () => {
   const page = await chatty.open();
   await page.evaluate(() => (window.fake.rejection = "you are muted here"));
   await composer(page).fill("drop it");
@@ -161,7 +161,7 @@ test("a line that was not said can be said again or taken away", async () => {
   expect((await texts(page)).filter((text) => text.startsWith("drop it"))).toHaveLength(1);
 });
 
-test("one goes on writing after a form that is done", async () => {
+test("typing continues in the composer after a submitted dialog closes", async () => {
   const page = await chatty.open();
   await composer(page).pressSequentially("/register ann correct horse");
   await page.keyboard.press("Enter");
@@ -171,7 +171,7 @@ test("one goes on writing after a form that is done", async () => {
   expect(await composer(page).inputValue()).toBe("hi");
 });
 
-test("whoever may not write is told why, and what he has half said stays", async () => {
+test("a read-only room shows the reason and keeps the draft", async () => {
   const page = await chatty.open();
   await page.getByRole("button", { name: /^watch-plan/ }).click();
   expect(await composer(page).getAttribute("placeholder")).toBe("Only moderators can post in watch-plan");

@@ -1,4 +1,4 @@
-// What all tests of the page need: a site for each file, and what a person looks at.
+// Shared helpers for the UI tests: a site per test file, and common locators.
 
 import type { Page } from "playwright-core";
 import { afterAll, afterEach, expect } from "vitest";
@@ -12,13 +12,13 @@ declare global {
   }
 }
 
-/** The page for the tests of a file. */
+/** Starts the site for one test file. */
 export async function site(): Promise<Site> {
   const chatty = await newSite();
   afterEach(({ task }) => chatty.leave(task.result?.state === "fail" ? "all" : "own"));
   afterAll(async () => {
     await chatty.close();
-    // Nothing broke the policy.
+    // There were no console errors, such as CSP violations.
     expect(chatty.complaints).toEqual([]);
   });
   return chatty;
@@ -30,14 +30,14 @@ export const composer = (page: Page) => page.getByRole("textbox", { name: /^Mess
 export const timeline = (page: Page) => page.getByRole("log");
 export const heading = (page: Page) => page.getByRole("heading", { level: 1 }).textContent();
 export const texts = (page: Page) => page.locator(".line .text").allTextContents();
-/** What the page asked of the session. */
+/** The actions that the UI sent to the session. */
 export const sentActions = (page: Page) => page.evaluate(() => window.fake.sentActions);
-/** The cook says something. */
+/** Delivers a message from the user `cook`. */
 export const receive = (page: Page, text: string, conversationId?: ConversationId) =>
   page.evaluate(([text, conversationId]) => window.fake.receive("cook", text, conversationId), [
     text,
     conversationId,
   ] as const);
-/** Waits until what happened is drawn. */
+/** Waits until pending changes are rendered. */
 export const rendered = (page: Page) =>
   page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));

@@ -42,7 +42,7 @@ test("Ctrl-K only proposes an unknown name for a new room", async () => {
   expect(JSON.stringify(await sentActions(page))).not.toContain("zeb");
 });
 
-test("on a phone the list's button shows unread messages and new rooms", async () => {
+test("on a phone the sidebar button shows unread messages and new rooms", async () => {
   const page = await chatty.open("/", PHONE);
   const badge = async () => {
     await rendered(page);

@@ -1,4 +1,4 @@
-// The lines, and where one is among them.
+// The timeline: scrolling, loading history and marking messages as read.
 
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
@@ -6,7 +6,7 @@ import { sentActions, composer, rendered, receive, timeline, site, texts } from 
 
 const chatty = await site();
 
-/** The highest line that is seen, and where it stands. */
+/** The topmost visible message and its offset. */
 const seen = (page: Page) =>
   timeline(page).evaluate((timeline) => {
     const { top } = timeline.getBoundingClientRect();
@@ -15,16 +15,16 @@ const seen = (page: Page) =>
     return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
   });
 
-test("what one reads stays where it is while lines come above and below", async () => {
+test("the scroll position holds while messages are added above and below", async () => {
   const page = await chatty.open("/?history=500&delay=150");
-  // Lines that fit into the window come by themselves.
+  // The first pages of history load without scrolling.
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
   const here = await page.evaluate(() => window.fake.place({ room: "room-deck" })?.lines.length ?? 0);
   await timeline(page).evaluate((timeline) => (timeline.scrollTop = 300));
   await rendered(page);
   const before = await seen(page);
   await receive(page, "soup!");
-  // Besides the one that was just read out.
+  // Wait for older messages, in addition to the one just received.
   await page.waitForFunction(
     (here) => (window.fake.place({ room: "room-deck" })?.lines.length ?? 0) > here + 1,
     here,
@@ -36,7 +36,7 @@ test("what one reads stays where it is while lines come above and below", async 
   expect(Math.abs(after.top - before.top)).toBeLessThanOrEqual(1);
 });
 
-test("whoever is at the newest line stays there", async () => {
+test("the timeline stays at the bottom as messages arrive", async () => {
   const page = await chatty.open("/?history=100");
   for (let n = 0; n < 5; n++) await receive(page, `${String(n)}\n\n\n`);
   await composer(page).fill("a\nb\nc");
@@ -48,7 +48,7 @@ test("whoever is at the newest line stays there", async () => {
   ).toBeLessThan(2);
 });
 
-test("whoever scrolls up just as a line comes is not taken down again", async () => {
+test("scrolling up just as a message arrives doesn't jump back down", async () => {
   const page = await chatty.open("/?history=100");
   await timeline(page).evaluate((timeline) => {
     timeline.scrollTop -= 300;
@@ -62,9 +62,9 @@ test("whoever scrolls up just as a line comes is not taken down again", async ()
   ).toBeGreaterThan(250);
 });
 
-test("hundreds of lines can be read back and on, and the page does not grow", async () => {
+test("scrolling through hundreds of messages renders at most 200 at a time", async () => {
   const page = await chatty.open("/?history=600&delay=0");
-  /** Scrolls until that text is here. Returns the highest number of lines on the way. */
+  /** Scrolls until the text `end` appears. Returns the most messages that were rendered at once. */
   const scroll = (by: number, end: string) =>
     timeline(page).evaluate(
       async (timeline, { by, end }) => {
@@ -83,7 +83,7 @@ test("hundreds of lines can be read back and on, and the page does not grow", as
   expect(await scroll(900, "Anchor is out")).toBeLessThanOrEqual(200);
 });
 
-test("lines that come while one reads back are counted, and a click leads there", async () => {
+test("messages that arrive while scrolled up are counted, and a click jumps to them", async () => {
   const page = await chatty.open("/?history=100");
   await timeline(page).evaluate((timeline) => (timeline.scrollTop -= 700));
   await rendered(page);
@@ -98,7 +98,7 @@ test("lines that come while one reads back are counted, and a click leads there"
   expect((await texts(page)).at(-1)).toBe("soup!");
 });
 
-test("new lines far above are told of until they were seen, and a click leads to the first", async () => {
+test("a button jumps to the first unread message, and disappears once that was seen", async () => {
   const page = await chatty.open("/?history=300");
   const above = page.getByRole("button", { name: "Jump to first unread" });
   expect(await above.count()).toBe(0);
@@ -117,7 +117,7 @@ test("new lines far above are told of until they were seen, and a click leads to
   expect(await above.count()).toBe(0);
 });
 
-test("only what was on the screen counts as seen", async () => {
+test("only messages that were visible are marked as read", async () => {
   const page = await chatty.open("/", { viewport: { width: 1280, height: 420 } });
   await page.getByRole("button", { name: /^engine-room/ }).click();
   await rendered(page);
@@ -126,14 +126,14 @@ test("only what was on the screen counts as seen", async () => {
   );
   const shown = async () =>
     (await sentActions(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
-  // Twelve are new: one begins to read at the first of them.
+  // Twelve are unread, so the room opens at the first of them.
   expect(lines?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
   await page.keyboard.press("Escape");
   await rendered(page);
   expect(await shown()).toEqual({ mark_read: lines?.at(-1) });
 });
 
-test("what comes while nobody looks is seen once somebody does", async () => {
+test("messages that arrive in a hidden tab are marked as read when it becomes visible", async () => {
   const page = await chatty.open();
   const turn = (state: string) =>
     page.evaluate((state) => {
@@ -151,7 +151,7 @@ test("what comes while nobody looks is seen once somebody does", async () => {
   expect(await count()).toBe(before + 1);
 });
 
-test("whatever people write is text", async () => {
+test("user content is never interpreted as HTML", async () => {
   const page = await chatty.open();
   const evil = `<img src=x onerror="document.title='got you'"><script>alert(1)</script>`;
   await page.evaluate((evil) => {

@@ -1,4 +1,4 @@
-// What is decided without a browser.
+// Unit tests that need no browser.
 
 import { expect, test, vi } from "vitest";
 import type { ConversationSummary } from "../../types";
@@ -21,7 +21,7 @@ test("before any server has answered, the dots are hollow, unlike those of the l
   expect(rendered(ClusterLogo({}))).toContain('"up"');
 });
 
-test("far more lines come below than fit, and what somebody reads stays, and the way back is whole", () => {
+test("the message window holds its anchor through a flood, and scrolling down skips nothing", () => {
   const fake = new FakeSession();
   const messageWindow = new MessageWindow(fake);
   const anchor = messageWindow.update(null).active?.entries[2]?.id ?? 0;
@@ -39,7 +39,7 @@ test("far more lines come below than fit, and what somebody reads stays, and the
   expect(seen.size).toBe(508);
 });
 
-test("what one person says stands together, until a day, a pause, or what is new parts it", () => {
+test("one author's messages are grouped until a new day, a pause or the unread marker", () => {
   const said = (minutesAgo: number) => line("message", "cook", "soup", minutesAgo);
   const lines = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
   const rows = groupMessages(lines, NOW).map((row) =>
@@ -49,7 +49,7 @@ test("what one person says stands together, until a day, a pause, or what is new
   expect(rows).toEqual([days[0], false, days[1], false, true, false, "new", false, true]);
 });
 
-test("typed letters find a conversation as in the terminal", () => {
+test("the quick switcher ranks matches like the terminal client", () => {
   const entry = (name: string, unread = 0, mentions = 0, kind = "room"): ConversationSummary => ({
     id: kind === "room" ? { room: name } : { person: name },
     ...{
@@ -84,7 +84,7 @@ test("typed letters find a conversation as in the terminal", () => {
   expect(found("@dep")).toEqual(["@dep"]);
 });
 
-test("a link names a person by the account, and a room may have any name", () => {
+test("links to users, rooms and invitations are told apart", () => {
   const links = ["#person/0198c0de-7000", "#person%2Fbob", "#deck", "#join/0123", "#own/0123", ""];
   expect(links.map(linkOf)).toEqual([
     { person: "0198c0de-7000" },
@@ -96,7 +96,7 @@ test("a link names a person by the account, and a room may have any name", () =>
   ]);
 });
 
-test("a word is completed as far as all names agree, and a name that opens a text gets a colon", () => {
+test("completion extends to the common prefix, and a leading nickname gets a colon", () => {
   expect(commonPrefix("en", ["engine-room", "Engineer"])).toBe("engine");
   expect(commonPrefix("x", [])).toBe("x");
   expect(applyCompletion({ text: "co you", at: 2 }, "cook")).toEqual({ text: "cook: you", at: 6 });
@@ -104,7 +104,7 @@ test("a word is completed as far as all names agree, and a name that opens a tex
   expect(applyCompletion({ text: "/jo", at: 3 }, "/join")).toEqual({ text: "/join ", at: 6 });
 });
 
-test("a text that begins in Hebrew or Arabic is written to the left", () => {
+test("a text that starts in Hebrew or Arabic is right-to-left", () => {
   const direction = (text: string) => directionOf([{ text }]);
   expect([direction("7, שלום"), direction("مرحبا"), direction("hi שלום"), direction("7")]).toEqual([
     "rtl",

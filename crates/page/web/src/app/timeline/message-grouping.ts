@@ -1,18 +1,18 @@
-// What stands between the lines, and which of them belong together. Only the lines decide it.
+// Groups consecutive messages by author, and inserts day dividers and the unread marker.
 
 import type { TimelineEntry } from "../../types";
 import { dayNumber, formatDay } from "../util/time-format";
 
-/** Lines that one person says within this time stand below his name together. */
+/** One author's messages are grouped if they are less than this far apart. */
 const GROUP_MS = 5 * 60_000;
 
 export type Row =
   | { day: string }
   | { isNew: true }
-  /** `isMore`: it is by the same person as the one before. */
+  /** `isContinuation` means that the entry is grouped with the previous one. */
   | { line: TimelineEntry; isContinuation: boolean };
 
-/** The rows of a window of lines. The first one always tells its day. `now` is the servers' clock. */
+/** Turns entries into rows, starting with a day divider. `now` is the servers' time. */
 export function groupMessages(lines: TimelineEntry[], now: number): Row[] {
   const rows: Row[] = [];
   let day = 0;

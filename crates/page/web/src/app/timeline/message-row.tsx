@@ -1,4 +1,4 @@
-// One line of a conversation. A line on most disks needs no sign: only what isn't there yet says so.
+// One entry of the timeline. A message shows its delivery state until it is replicated.
 
 import { Component } from "preact";
 import type { TimelineEntry, Author } from "../../types";
@@ -10,7 +10,7 @@ import { MessageText, directionOf } from "./message-text";
 import { formatIso, formatTime, formatDateTime } from "../util/time-format";
 
 export interface MessageActions {
-  /** Somebody's name was clicked. */
+  /** Called when an author's name is clicked. */
   openUserCard: (who: Author, beside: Element) => void;
   again: (line: number) => void;
   drop: (line: number) => void;
@@ -22,7 +22,7 @@ interface Props {
   actions: MessageActions;
 }
 
-/** A line, with all that belongs to it. Most lines are as they were whenever something is drawn. */
+/** A timeline entry. It only renders again if it has changed, which few do. */
 export class MessageRow extends Component<Props> {
   override shouldComponentUpdate(next: Props) {
     return next.isContinuation !== this.props.isContinuation || !deepEqual(next.line, this.props.line);
@@ -96,10 +96,10 @@ function draw({ line, isContinuation, actions }: Props) {
   }
 }
 
-/** What was said before a reload is told before any server has told my name. */
+/** Unsent messages are restored after a reload, before any server has reported the user's nickname. */
 const nameOf = (who: Author) => who.nick || localSettings.name;
 
-/** The first letter of a name, in its colour. */
+/** The first letter of a nickname, in its color. */
 export function Avatar({ nick }: { nick: string }) {
   const [first = "?"] = nick;
   return (
@@ -110,7 +110,7 @@ export function Avatar({ nick }: { nick: string }) {
 }
 
 function Name({ who, actions }: { who: Author; actions: MessageActions }) {
-  // By the keyboard people are met in the list of people: here they would be a stop at each line.
+  // Not a Tab stop, or every message would add one. Keyboard users open user cards from the member list.
   return (
     <button
       class={`who ${nickColorClass(nameOf(who))}`}
@@ -131,7 +131,7 @@ function Time({ ms }: { ms: number }) {
   );
 }
 
-/** What a person should know of a line that is not safe. The style sheet lets what is soon over appear late. */
+/** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */
 function DeliveryStatus({
   line: { id, delivery: state },
   actions,

@@ -1,13 +1,13 @@
-// The parts of a text. Whatever people write becomes text nodes in `<bdi>`: it is never read as anything else, and does
-// not change the direction of what stands beside it.
+// Renders a message's text. User content only ever becomes text nodes inside `<bdi>`, so it can't inject HTML or change
+// the direction of the surrounding text.
 
 import type { TimelineEntry, TextSpan } from "../../types";
 import { nickColorClass } from "../util/nick-color";
 
-/** Matches if the first letter with a direction is one that is written to the left. */
+/** Matches if the first letter belongs to a right-to-left script. */
 const RTL_START = /^\P{L}*[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufeff\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
 
-/** An address that may be opened. */
+/** Whether a link is safe to open. */
 function isSafe(link: string): boolean {
   try {
     return ["http:", "https:"].includes(new URL(link).protocol);
@@ -30,7 +30,7 @@ function Span({ span }: { span: Exclude<TextSpan, { code_block: string }> }) {
   );
 }
 
-/** A text: most of it flows in `<bdi>`, and lines of code stand between in boxes of their own. */
+/** Renders runs of inline spans in `<bdi>`, and code blocks in `<pre>` between them. */
 export function MessageText({ text }: { text: TextSpan[] }) {
   const parts = [];
   for (let at = 0; at < text.length;) {
@@ -56,7 +56,7 @@ export function MessageText({ text }: { text: TextSpan[] }) {
   return <>{parts}</>;
 }
 
-/** `rtl` for a text that is written to the left. */
+/** Returns `rtl` for right-to-left text. */
 export function directionOf(text: TimelineEntry["text"]): "rtl" | undefined {
   const first = text.flatMap((span) => Object.values(span)).join("");
   return RTL_START.test(first) ? "rtl" : undefined;

@@ -1,17 +1,17 @@
-// Which lines of the conversation in front are in the document: a window of at most `MOST` lines, which moves with what
-// somebody reads, however far he scrolls.
+// Virtual scrolling: selects which entries of the active conversation are rendered. The window has at most
+// `ENTRIES_MAX` entries, and moves as the user scrolls.
 
 import type { ActiveConversation, TimelineEntry, Snapshot } from "../../types";
 import { type ChatSession, conversationKey } from "../chat-session";
 
-/** Lines at first. */
+/** The window's initial size. */
 export const INITIAL_ENTRIES = 60;
-/** By how many lines the window moves. */
+/** How many entries the window moves at a time. */
 export const STEP = 50;
 /** Far more than fit on any screen. */
 export const ENTRIES_MAX = 200;
 
-/** Whether a line has a place among all others. Lines on their way have none yet. */
+/** Whether an entry has its final position in the timeline. Messages that are still being sent don't. */
 const hasPosition = (line: TimelineEntry) => line.delivery !== "sending";
 
 /** Where a message stood on the screen. */
@@ -24,12 +24,12 @@ export class MessageWindow {
   #session: ChatSession;
   #conversationKey = "";
   #count = INITIAL_ENTRIES;
-  /** The lowest line; null: always the newest. */
+  /** The window's last entry, or null to follow the newest. */
   #lastId: number | null = null;
-  /** Known lines below it, the nearest first. */
+  /** The IDs of known entries below the window, nearest first. */
   #below: number[] = [];
   #active: ActiveConversation | null = null;
-  /** The conversation whose first new line is being looked for. */
+  /** The conversation whose first unread entry is being loaded. */
   #seeksIn: string | null = null;
   #hasFound = false;
   /** The scroll position of each conversation that the user left while scrolled up. */
@@ -39,12 +39,15 @@ export class MessageWindow {
     this.#session = session;
   }
 
-  /** Whether new lines are drawn as they come. */
+  /** Whether the window follows new entries. */
   get isAtNewest(): boolean {
     return this.#lastId === null;
   }
 
-  /** The screen now. `anchor` is the highest line in sight, which must stay; null: the newest lines are in sight. */
+  /**
+   * Returns the current snapshot. `anchor` is the topmost visible entry, which must stay in the window. It is null if
+   * the user is at the bottom.
+   */
   update(anchor: number | null): Snapshot {
     const before = this.#active?.entries ?? [];
     let snapshot = this.#refresh();
@@ -75,7 +78,7 @@ export class MessageWindow {
     return snapshot;
   }
 
-  /** Moves the window up, or has older lines fetched. Returns whether something else is to be drawn. */
+  /** Moves the window up, or requests older entries. Returns whether a render is needed. */
   up(): boolean {
     const conversation = this.#active;
     if (conversation?.history === "unloaded") this.#session.act("load_older");
@@ -92,7 +95,7 @@ export class MessageWindow {
     return true;
   }
 
-  /** Moves the window down. Returns whether something else is to be drawn. */
+  /** Moves the window down. Returns whether a render is needed. */
   down(): boolean {
     const conversation = this.#active;
     if (this.#lastId === null || !conversation) return false;
@@ -111,7 +114,7 @@ export class MessageWindow {
     return true;
   }
 
-  /** Moves the window to the first new line as soon as that is here. */
+  /** Moves the window to the first unread entry once that is loaded. */
   seekFirstUnread(): void {
     const conversation = this.#active;
     if (!conversation || (conversation.first_unread === null && !conversation.has_unread_above)) return;
@@ -119,7 +122,7 @@ export class MessageWindow {
     this.#session.act("load_first_unread");
   }
 
-  /** Whether the window went there since the last call of this. */
+  /** Whether the window moved to the first unread entry since the last call. */
   hasFoundFirstUnread(): boolean {
     const hasFound = this.#hasFound;
     this.#hasFound = false;
@@ -138,7 +141,7 @@ export class MessageWindow {
     return scrollAnchor && this.#has(scrollAnchor.id) ? scrollAnchor : null;
   }
 
-  /** Back to the newest lines. */
+  /** Moves the window to the newest entries. */
   newest(): void {
     this.#seeksIn = null;
     this.#lastId = null;
@@ -176,7 +179,7 @@ export class MessageWindow {
     return this.#active?.entries.some((line) => line.id === id) ?? false;
   }
 
-  /** More lines came below than fit: the window stays where it was. */
+  /** Stops following new entries, because more have arrived than fit into the window. */
   #hold(lines: TimelineEntry[], anchor: number): void {
     const at = lines.findIndex((line) => line.id === anchor);
     const last = lines.slice(0, at + ENTRIES_MAX / 2).findLast(hasPosition);

@@ -1,5 +1,5 @@
-// The lines of the conversation. What somebody reads stays where it is, whatever comes above or below. If the newest
-// line is in sight, it stays in sight.
+// The scrolling list of messages. It holds the scroll position when messages are added above or below, and follows new
+// messages while the user is at the bottom.
 
 import { Component, createRef } from "preact";
 import type { ActiveConversation, TimelineEntry } from "../../types";
@@ -9,17 +9,17 @@ import { groupMessages } from "./message-grouping";
 import { deepEqual } from "../util/deep-equal";
 import { type ChatSession, conversationKey } from "../chat-session";
 
-/** If less than this many pixels are left above or below, the window moves on, so that more lines are there in time. */
+/** The message window moves when less than this remains above or below the viewport. */
 const PRELOAD_PX = 1200;
-/** Within this many pixels of the end, one is at the end. */
+/** Within this distance of the end, the user counts as being at the bottom. */
 const AT_END_PX = 8;
-/** From this distance on, it is told how many newer lines are out of sight. */
+/** Beyond this distance from the end, the number of newer messages is shown. */
 const SHOW_COUNT_PX = 80;
-/** How many pixels stay free above the first new line when a conversation opens there. */
+/** The space above the first unread message when a conversation opens there. */
 const CONTEXT_PX = 90;
 
 interface Props {
-  /** Where the page finds it. */
+  /** Receives this component's instance. */
   handle: { current: Timeline | null };
   conversation: ActiveConversation;
   now: number;
@@ -30,9 +30,9 @@ interface Props {
 }
 
 interface State {
-  /** How many lines are below the screen; 0 if that is not told. */
+  /** The number of entries below the viewport, or 0 to hide the button. */
   below: number;
-  /** Whether the new lines begin above the screen, and nobody saw that beginning yet. */
+  /** Whether the first unread entry is above the viewport and hasn't been seen. */
   isNewAbove: boolean;
   isLive: boolean;
 }
@@ -41,22 +41,22 @@ export class Timeline extends Component<Props, State> {
   override state = { below: 0, isNewAbove: false, isLive: true };
   #scroller = createRef<HTMLDivElement>();
   #sizes: ResizeObserver | null = null;
-  /** Whether the newest line should stay in sight. */
+  /** Whether to follow new messages. */
   #isAtEnd = true;
   #isPlaced = false;
   #scrollAnchor: ScrollAnchor | null = null;
   #top = 0;
   #lastRead = 0;
-  /** The last line that was the first new one and was on the screen. */
+  /** The latest first-unread entry that has been visible. */
   #seenNew: number | null = null;
   #isAnnouncing = false;
 
-  /** The highest line in sight; null: the newest ones are. */
+  /** The topmost visible entry, or null if the user is at the bottom. */
   anchor(): number | null {
     return this.#isAtEnd ? null : (this.#measure()?.id ?? null);
   }
 
-  /** Shows the newest lines. */
+  /** Scrolls to the newest message. */
   toNewest = () => {
     this.#isAtEnd = true;
     this.#top = this.#scroller.current?.scrollTop ?? 0;
@@ -64,13 +64,13 @@ export class Timeline extends Component<Props, State> {
     this.props.redraw();
   };
 
-  /** Shows where the new lines begin, as soon as that is here. */
+  /** Scrolls to the first unread message once that is loaded. */
   toFirstUnread = () => {
     this.props.messageWindow.seekFirstUnread();
     this.props.redraw();
   };
 
-  /** Scrolls by pages, or to an end. */
+  /** Scrolls by a page or a row, or to the top. */
   scroll(by: "page_up" | "page_down" | "row_up" | "row_down" | "oldest"): void {
     const scroller = this.#scroller.current;
     if (!scroller) return;
@@ -117,8 +117,8 @@ export class Timeline extends Component<Props, State> {
   }
 
   /**
-   * Takes in how far somebody has scrolled. Returns whether he has. The browser reports it only with its next frame,
-   * and until then he must not be taken back.
+   * Records the scroll position, and returns whether the user has scrolled. The scroll event only fires with the next
+   * frame, and a render before that must not undo the scroll.
    */
   #trackScroll(): boolean {
     const scroller = this.#scroller.current;
@@ -128,14 +128,14 @@ export class Timeline extends Component<Props, State> {
     return true;
   }
 
-  /** Puts the lines where they belong after anything has changed. */
+  /** Restores the scroll position after a render or resize. */
   #restoreScroll(scrollAnchor: ScrollAnchor | null) {
     const scroller = this.#scroller.current;
     if (!scroller) return;
     if (!this.#isPlaced && this.props.conversation.entries.length) {
       this.#isPlaced = true;
       const fresh = scroller.querySelector<HTMLElement>(".new");
-      // If more is new than fits, one begins to read at the first new line.
+      // If the unread messages don't fit, start at the first of them.
       const fits = !fresh || scroller.scrollHeight - fresh.offsetTop + CONTEXT_PX < scroller.clientHeight;
       this.#isAtEnd = fits && this.props.messageWindow.isAtNewest;
       if (fresh) scroller.scrollTop = fresh.offsetTop - CONTEXT_PX;
@@ -161,7 +161,7 @@ export class Timeline extends Component<Props, State> {
     this.#reportVisible("still");
   };
 
-  /** Tells the session what is seen, and moves the window on in time. */
+  /** Marks visible messages as read, and moves the message window before the user reaches its edge. */
   #reportVisible(way: "up" | "down" | "still") {
     const { conversation, messageWindow, session, redraw } = this.props;
     const scroller = this.#scroller.current;
@@ -186,7 +186,7 @@ export class Timeline extends Component<Props, State> {
     if ((goesUp && messageWindow.up()) || (goesDown && messageWindow.down())) redraw();
   }
 
-  /** Whether the new lines begin above the screen. Somebody who saw that beginning is not told of it again. */
+  /** Whether the first unread entry is above the viewport and hasn't been seen. */
   #isNewAbove(scroller: HTMLElement): boolean {
     const { first_unread: firstUnread, has_unread_above: hasNewAbove } = this.props.conversation;
     const fresh = scroller.querySelector(".new");
@@ -205,8 +205,8 @@ export class Timeline extends Component<Props, State> {
   }
 
   /**
-   * Whether lines are read out to somebody who does not see them. He hears lines that come below those that are here,
-   * but neither all lines of a conversation that opens, nor older ones.
+   * Whether screen readers should announce this update. They announce appended messages, but not older history or the
+   * contents of a newly opened conversation.
    */
   #shouldAnnounce(lines: TimelineEntry[]): boolean {
     const isHere = (line: TimelineEntry | undefined) =>
@@ -231,7 +231,7 @@ export class Timeline extends Component<Props, State> {
           ref={this.#scroller}
           role="log"
           aria-label={conversation.name}
-          // Nothing is read out while one scrolls back, either.
+          // Nothing is announced while the user is scrolled up.
           aria-live={this.#shouldAnnounce(conversation.entries) && isLive ? "polite" : "off"}
           tabIndex={0}
           onScroll={this.#onScroll}
@@ -279,7 +279,7 @@ export class Timeline extends Component<Props, State> {
   }
 }
 
-/** What is above the first line. */
+/** The note above the first entry: a loading indicator, or the start of the conversation. */
 function HistoryStart({
   older,
   isEmpty,
@@ -304,7 +304,7 @@ function HistoryStart({
   );
 }
 
-/** The place of the first one that is so, if all later ones are so, too; the length if none is. */
+/** Binary search for the first item that satisfies a monotonic predicate. Returns the length if none does. */
 function partitionPoint<T>(all: T[], predicate: (one: T) => boolean): number {
   let [from, to] = [0, all.length];
   while (from < to) {

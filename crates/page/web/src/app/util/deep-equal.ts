@@ -1,4 +1,4 @@
-// Whether two pieces of plain data are equal.
+// Deep equality for JSON-like values.
 
 type Plain = Record<string, unknown>;
 

@@ -17,13 +17,13 @@ export function useMedia(query: string): boolean {
   return holds;
 }
 
-/** Carries out keys that belong to no field. Whatever is open over the page has its own. */
+/** Handles global keyboard shortcuts, except while a dialog is open. */
 export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
   const latest = useRef(runShortcut);
   latest.current = runShortcut;
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
-      // While Alt is held, the list shows its numbers.
+      // While Alt is held, the sidebar shows shortcut numbers.
       document.body.classList.toggle("has-alt", event.type === "keydown" && event.key === shortcutKey());
       if (event.type === "keyup" || event.defaultPrevented) return;
       if (document.querySelector("dialog[open]")) return;
@@ -45,7 +45,7 @@ export function useShortcuts(runShortcut: (what: Shortcut) => void): void {
   }, []);
 }
 
-/** Lets the page end above the keyboard of a phone, even if the browser puts that over the page. */
+/** Fits the app above the on-screen keyboard, even in browsers that overlay it. */
 export function useOnScreenKeyboard(): void {
   useEffect(() => {
     const seen = window.visualViewport;
@@ -59,7 +59,7 @@ export function useOnScreenKeyboard(): void {
   }, []);
 }
 
-/** Draws again every `ms`: durations grow without any news. */
+/** Renders every `ms`, to keep displayed durations current. */
 export function useTick(ms: number, draw: () => void): void {
   useEffect(() => {
     const timer = setInterval(draw, ms);
@@ -67,7 +67,7 @@ export function useTick(ms: number, draw: () => void): void {
   }, [ms, draw]);
 }
 
-/** For how long there has been no server. */
+/** How long the session has been disconnected, in milliseconds. */
 export function useOutage(connectionState: ConnectionState): number {
   const since = useRef<number | null>(null);
   if (connectionState === "connected" || "closed" in connectionState) {

@@ -1,5 +1,5 @@
-// Where a link with `#…` at its end leads: to a room by its name, to a person by his account, into the cluster by an
-// invitation, or to owning it. No server is told what stands behind the `#`, so no log has it.
+// Parses and builds links. The URL fragment names a room, a user's account, an invitation or an owner's secret.
+// Browsers don't send fragments, so they never appear in server logs.
 
 export type Link = { room: string } | { person: string } | { join: string } | { own: string };
 
@@ -16,14 +16,14 @@ export function linkOf(hash: string): Link | null {
   }
 }
 
-/** Whether the link lets somebody in who has no account. */
+/** Whether the link can admit someone without an account. */
 export const isInvitation = (link: Link | null): link is { join: string } | { own: string } =>
   link !== null && ("join" in link || "own" in link);
 
-/** The link of a room that is open to everybody. */
+/** The link to a public room. */
 export const linkTo = (room: string) => `${location.origin}/#${encodeURIComponent(room)}`;
 
-/** The link to somebody, even if he changes his name. */
+/** The link to a user. It survives nickname changes. */
 export const linkToPerson = (account: string) => `${location.origin}/#person/${account}`;
 
 /**

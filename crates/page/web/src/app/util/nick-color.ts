@@ -1,9 +1,9 @@
-// The colour of a name: the same wherever it stands. The classes are in `look.css`.
+// Assigns each nickname a stable color. The classes are in `theme.css`.
 
-/** None of them warm: warm is what calls me. */
+/** None of them is red or orange, which are reserved for mentions. */
 const HUES = 12;
 
-/** The class of a name, by its small letters (FNV-1a, as in the terminal). */
+/** A nickname's CSS class, from the FNV-1a hash of its lowercase form, as in the terminal client. */
 export function nickColorClass(nick: string): string {
   let sum = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(nick.toLowerCase())) sum = Math.imul(sum ^ byte, 0x01000193);

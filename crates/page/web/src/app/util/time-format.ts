@@ -1,4 +1,4 @@
-// How times are told: by the clock of this device, in the words of the terminal.
+// Formats times in the device's time zone, and durations like the terminal client does.
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -14,31 +14,31 @@ const dayAndYear = new Intl.DateTimeFormat("en-GB", {
 });
 const whole = new Intl.DateTimeFormat("en-GB", { dateStyle: "full", timeStyle: "medium" });
 
-/** A server's clock can say anything. */
+/** Clamps the time, because a server's clock may be outside the range of `Date`. */
 const date = (ms: number) => new Date(Math.min(ms, 8.64e15));
 
 /** `16:02`. */
 export const formatTime = (ms: number) => minute.format(date(ms));
 
-/** A number that is the same for all moments of a day: 20261218. */
+/** The local date as a number, such as 20261218. */
 export function dayNumber(ms: number): number {
   const at = date(ms);
   return at.getFullYear() * 10_000 + (at.getMonth() + 1) * 100 + at.getDate();
 }
 
-/** `Friday, 18 December`, with the year if it is another than today's. */
+/** `Friday, 18 December`, with the year if it isn't the current one. */
 export function formatDay(ms: number, now: number): string {
   const isThisYear = !now || date(ms).getFullYear() === date(now).getFullYear();
   return (isThisYear ? day : dayAndYear).format(date(ms)).replace(/^(\w+) /, "$1, ");
 }
 
-/** All of it, to be shown beside the mouse. */
+/** The full date and time, for tooltips. */
 export const formatDateTime = (ms: number) => whole.format(date(ms));
 
 /** For `<time datetime>`. */
 export const formatIso = (ms: number) => date(ms).toISOString();
 
-/** How long something lasts, in its largest unit: `12 s`, `20 min`, `3 h`, `5 days`. */
+/** A duration in its largest unit: `12 s`, `20 min`, `3 h`, `5 days`. */
 export function formatDuration(ms: number): string {
   const whole = (unit: number) => String(Math.floor(ms / unit));
   if (ms < MINUTE) return `${whole(1000)} s`;

@@ -1,10 +1,10 @@
-// Counts of new lines. Which lines count in a muted conversation is decided by the view.
+// Unread and mention counts. The view decides what counts in a muted conversation.
 
 import type { ConversationSummary } from "../../types";
 
-/** Lines that call, in all conversations. */
+/** The number of unread mentions in all conversations. */
 export const totalMentions = (list: ConversationSummary[]) =>
   list.reduce((sum, entry) => sum + entry.mentions, 0);
 
-/** 100 stands for 100 or more. */
+/** Formats a count. The view caps counts at 100. */
 export const formatCount = (lines: number) => (lines < 100 ? String(lines) : "99+");

@@ -1,4 +1,4 @@
-// What the page of the cluster says, and that it sees a server go.
+// The `/live` dashboard: its summaries, its event log and its fallback to other servers.
 
 import { afterAll, expect, test } from "vitest";
 import { type Site, site } from "../../dev/test-site";
@@ -7,7 +7,7 @@ import { ClusterHistory } from "../cluster-history";
 
 const NAMES = ["s1", "s2", "s3"];
 
-/** A cluster with this many people on each server; null: the server is down. */
+/** A cluster with this many users on each server. Null means that the server is down. */
 function cluster(...sessions: (number | null)[]): Status[] {
   return sessions.map((sessions, at) => {
     const server = NAMES[at] ?? "";
@@ -33,7 +33,7 @@ function cluster(...sessions: (number | null)[]): Status[] {
   });
 }
 
-test("one look says whether all is well", () => {
+test("the headline summarizes the cluster's health", () => {
   const title = (...sessions: (number | null)[]) => summarize(cluster(...sessions)).title;
   expect(title(1, 1, 1)).toBe("All servers are healthy.");
   expect(title(null, 1, 1)).toBe("s1 is down. s2 and s3 are still running.");
@@ -44,7 +44,7 @@ test("one look says whether all is well", () => {
   expect(summarize(cut).title).toBe("s2 and s3 can't reach each other.");
 });
 
-test("what happened is told, with the people who went on elsewhere", () => {
+test("the event log shows an outage and where its users reconnected", () => {
   const clusterHistory = new ClusterHistory();
   for (const [at, all] of [
     cluster(14, 3, 4),
@@ -64,7 +64,7 @@ test.each([
   ["s2", cluster(null, 5, 0)],
   ["s3", cluster(null, 3, 2)],
   ["s1 and s2", cluster(1, 4, 0)],
-])("only the servers that gained people are named: %s", (names, after) => {
+])("only the servers that gained users are named: %s", (names, after) => {
   const clusterHistory = new ClusterHistory();
   for (const [at, all] of [cluster(2, 3, 0), cluster(null, 3, 0), after].entries()) {
     clusterHistory.update(all, 1000 * (at + 1));
@@ -77,7 +77,7 @@ test.each([
 let sites: Site[] = [];
 afterAll(() => Promise.all(sites.map((site) => site.close())));
 
-test("a server that is killed is seen from elsewhere, also when it is the page's own", async () => {
+test("an outage of the page's own server is reported through another server", async () => {
   sites = await Promise.all([site("src/live/main.tsx", "live.html"), site("src/live/main.tsx", "live.html")]);
   const [own, other] = sites as [Site, Site];
   let all = cluster(1, 1, 1);
@@ -87,7 +87,7 @@ test("a server that is killed is seen from elsewhere, also when it is the page's
   const page = await own.open("/#1-pass");
   await page.getByRole("heading", { name: "All servers are healthy." }).waitFor();
   expect(page.url()).toBe(`${own.address}/`);
-  // It asks each second by this clock, which is put forward.
+  // Install a fake clock, so that the test can skip to the next poll.
   await page.clock.install();
   await page.reload();
   await page.getByRole("heading", { name: "All servers are healthy." }).waitFor();

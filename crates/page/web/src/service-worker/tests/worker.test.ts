@@ -5,11 +5,11 @@ import { beforeAll, expect, test, vi } from "vitest";
 const [PAGE, LIVE] = ["https://chat.example/", "https://chat.example/live"];
 const called = { go: { room: "7" }, link: `${PAGE}#tea` };
 
-/** Somebody asks for a path, or for a request. */
+/** A cache key: a path or a request. */
 type Asked = string | { url: string };
 type Listener = (event: object) => void;
 const listeners = new Map<string, Listener>();
-/** The pages that are open, and what the worker does with them. */
+/** The URLs of the open tabs. `done` records what the worker does with them. */
 let open: string[] = [];
 let done: unknown[] = [];
 
@@ -25,9 +25,9 @@ const clients = {
   openWindow: (url: string) => Promise.resolve(done.push(`open ${url}`)),
 };
 
-/** What is kept: the builds by their names, each with its files. */
+/** The fake caches: each build's files, by cache name. */
 const builds = new Map<string, Map<string, Response>>();
-/** What the server answers; undefined: it is dead. */
+/** The server's response, or undefined if it is down. */
 let served: Response | undefined;
 
 const path_of = (asked: Asked) => new URL(typeof asked === "string" ? asked : asked.url, PAGE).pathname;
@@ -57,12 +57,12 @@ beforeAll(async () => {
   const addEventListener = (name: string, then: Listener) => void listeners.set(name, then);
   const skipWaiting = () => Promise.resolve();
   vi.stubGlobal("self", { addEventListener, clients, skipWaiting, location: new URL(PAGE) });
-  // Its types are those of a worker, which the tests do not have.
+  // Imported dynamically, because the tests don't have the worker's types.
   const worker = "../worker.ts";
   await import(/* @vite-ignore */ worker);
 });
 
-/** Somebody taps on a notification while these pages are open. */
+/** Clicks a notification while these tabs are open. */
 async function tap(pages: string[]): Promise<unknown[]> {
   [open, done] = [pages, []];
   let answered: Promise<unknown> | undefined;
@@ -74,7 +74,7 @@ async function tap(pages: string[]): Promise<unknown[]> {
   return done;
 }
 
-/** A browser asks for that. Returns the worker's answer once all is done; undefined: the browser has to fetch it. */
+/** Sends a fetch event and waits for all its work. Returns undefined if the worker doesn't handle it. */
 async function ask(path: string, mode = "navigate"): Promise<Response | undefined> {
   const request = { url: new URL(path, PAGE).href, method: "GET", mode };
   let answer: Promise<Response> | undefined;
@@ -89,7 +89,7 @@ async function ask(path: string, mode = "navigate"): Promise<Response | undefine
   return answer;
 }
 
-/** The worker is installed while the server answers all with this. */
+/** Installs the worker while the server responds to every request with `text`. */
 async function install(text: string): Promise<void> {
   served = new Response(text);
   let done: Promise<void> | undefined;
@@ -97,7 +97,7 @@ async function install(text: string): Promise<void> {
   await done;
 }
 
-test("a page that opens without its server may speak with servers at their newest addresses", async () => {
+test("the cached page gets the latest content security policy", async () => {
   const headers = (policy: string) => ({ headers: { "content-security-policy": policy } });
   builds.set("page 1", new Map([["/index.html", new Response("page", headers("s1"))]]));
   const policy = async (answer?: Response) => {
@@ -106,18 +106,18 @@ test("a page that opens without its server may speak with servers at their newes
   };
   expect(await policy(new Response("page", headers("s1 s2")))).toBe("s1 s2");
   expect(await policy()).toBe("s1 s2");
-  // Not all that another build needs is here.
+  // Another build's page isn't cached, because its files are missing.
   expect(await policy(new Response("newer", headers("s1 s3")))).toBe("s1 s3");
   expect(await policy()).toBe("s1 s2");
 });
 
-test("a page of the build before finds its files", async () => {
+test("a tab on the previous build still gets its files", async () => {
   builds.set("page 0", new Map([["/index-00000000.js", new Response("before")]]));
   served = undefined;
   expect(await (await ask("/index-00000000.js", "cors"))?.text()).toBe("before");
 });
 
-test("the page of the cluster is kept for whoever has opened it, and for nobody else", async () => {
+test("/live is cached only after it has been opened", async () => {
   const kept = () => [...(builds.get("page 1")?.keys() ?? [])].filter((file) => file.startsWith("/live"));
   await install("page");
   expect(kept()).toEqual([]);
@@ -127,17 +127,17 @@ test("the page of the cluster is kept for whoever has opened it, and for nobody 
   expect(await (await ask("/live"))?.text()).toBe("page");
 });
 
-test("no page is kept with the files of another build", async () => {
+test("installation fails if the page belongs to another build", async () => {
   await install('<script src="/index-11111111.js"></script>');
   await expect(install('<script src="/index-22222222.js"></script>')).rejects.toThrow("another build");
 });
 
-test("a tap on a notification leads to its conversation, in the page that is open or in a new one", async () => {
+test("a click on a notification opens its conversation in an existing or new tab", async () => {
   expect(await tap([LIVE, PAGE])).toEqual(["close", [PAGE, { go: called.go }], `focus ${PAGE}`]);
   expect(await tap([LIVE])).toEqual(["close", `open ${called.link}`]);
 });
 
-test("the page can be installed: there is a picture of each size that its manifest names", () => {
+test("the icons have the sizes that the manifest declares", () => {
   const manifest = JSON.parse(readFileSync("static/manifest.webmanifest", "utf8")) as {
     icons: { src: string; sizes: string }[];
   };

@@ -27,7 +27,7 @@ afterEach(() => {
   vi.restoreAllMocks();
 });
 
-/** Waits for a fact. It is there soon, but a busy machine is slow. */
+/** Waits for an assertion to pass. The long timeout allows for busy machines. */
 const until = (fact: () => void) => vi.waitFor(fact, { interval: 5, timeout: 30_000 });
 
 async function open(page: Page): Promise<Session> {
@@ -46,7 +46,7 @@ function send_message(session: Session, text: string): void {
 
 const sent = () => servers.sent.map(({ text }) => text);
 
-test("a page goes on at the next server when its own is killed, and says each line once", async () => {
+test("a session fails over to the next server and sends each message once", async () => {
   const session = await open(browser.open(S1));
   send_message(session, "one");
   await until(() => expect(sent()).toEqual(["one"]));
@@ -57,8 +57,8 @@ test("a page goes on at the next server when its own is killed, and says each li
   expect(servers.opened).toHaveLength(2);
 });
 
-test("a page on a slow line hears of the other servers, too, and goes on at one", async () => {
-  // An answer takes three seconds: whoever gives up before that has none.
+test("a session on a slow connection still learns the other servers and fails over", async () => {
+  // Responses take three seconds, so any shorter timeout expires.
   vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => {
     const line = new AbortController();
     if (ms <= 3000) line.abort();
@@ -72,7 +72,7 @@ test("a page on a slow line hears of the other servers, too, and goes on at one"
   await until(() => expect(servers.opened).toHaveLength(2));
 });
 
-test("a page whose browser refuses the socket to one server is attached to another", async () => {
+test("a session connects to another server if the browser blocks the first socket", async () => {
   const page = browser.open(S1);
   page.socket = (url) => {
     if (url.startsWith("ws://127.0.0.1:1/")) throw new Error("it is not secure");
@@ -82,7 +82,7 @@ test("a page whose browser refuses the socket to one server is attached to anoth
   expect(servers.opened).not.toContain(S1);
 });
 
-test("a page that is reloaded with its server dead has account, draft and unsent line", async () => {
+test("the account, draft and unsent message survive a reload while the server is down", async () => {
   const before = browser.open(S1);
   const session = await open(before);
   const { me } = session.show(viewport);
@@ -96,7 +96,7 @@ test("a page that is reloaded with its server dead has account, draft and unsent
   await until(() => expect(sent()).toEqual(["is anybody there"]));
 });
 
-test("a line that a server took without an answer stays one line after a reload", async () => {
+test("an unacknowledged message is resent with the same ID after a reload", async () => {
   servers.answer = false;
   const before = browser.open(S1);
   send_message(await open(before), "once");
@@ -106,7 +106,7 @@ test("a line that a server took without an answer stays one line after a reload"
   expect(new Set(servers.sent.map(({ mid }) => mid)).size).toBe(1);
 });
 
-test("two pages are one person, and each says its own lines", async () => {
+test("two tabs share one account, and each sends its own messages", async () => {
   const [one, two] = await Promise.all([open(browser.open(S1)), open(browser.open(S1))]);
   send_message(one, "one");
   send_message(two, "two");
@@ -114,7 +114,7 @@ test("two pages are one person, and each says its own lines", async () => {
   expect(new Set(servers.sent.map(({ account }) => account)).size).toBe(1);
 });
 
-test("a page takes over what another left unsaid that is gone", async () => {
+test("a new tab sends the messages that closed tabs left unsent", async () => {
   const pages = [browser.open(S1), browser.open(S1)];
   const sessions = [];
   for (const page of pages) sessions.push(await open(page));
@@ -126,7 +126,7 @@ test("a page takes over what another left unsaid that is gone", async () => {
   await until(() => expect(sent().sort()).toEqual(["0", "1"]));
 });
 
-test("an account of the cluster that was at this address before makes room for a new one", async () => {
+test("an account from another cluster at the same address is replaced", async () => {
   const before = browser.open(S1);
   await open(before);
   servers.cluster = 2;
@@ -134,7 +134,7 @@ test("an account of the cluster that was at this address before makes room for a
   expect(session.show(viewport).me).toBe("guest-2");
 });
 
-test("an invitation counts, too, where the account here is of another cluster", async () => {
+test("an invitation is used even if the stored account is from another cluster", async () => {
   const before = browser.open(S1);
   await open(before);
   [servers.cluster, servers.guests] = [2, false];
@@ -142,7 +142,7 @@ test("an invitation counts, too, where the account here is of another cluster", 
   await until(() => expect(session.show(viewport).me).toBe("guest-2"));
 });
 
-test("whoever has no account here where no guests come in is sent back to the door", async () => {
+test("a user without an account must log in where guests are not allowed", async () => {
   servers.guests = false;
   const session = await Session.open({ name: "ann" }, browser.open(S1));
   const callbacks: string[] = [];
@@ -150,7 +150,7 @@ test("whoever has no account here where no guests come in is sent back to the do
   await until(() => expect(callbacks).toEqual([NO_GUESTS]));
 });
 
-test("whoever has to log in again finds what he left half said, also if he is refused at first", async () => {
+test("drafts survive logging in again, even after a rejected attempt", async () => {
   const before = browser.open(S1);
   (await open(before)).act({ set_draft: "half a sen" });
   const page = browser.open(S1, before);
@@ -165,7 +165,7 @@ test("whoever has to log in again finds what he left half said, also if he is re
   await until(() => expect(session.show(viewport).active?.draft).toBe("half a sen"));
 });
 
-test("a page that nobody sees knows that after its session began anew", async () => {
+test("a restarted session knows that its tab is hidden", async () => {
   const page = browser.open(S1);
   const session = await open(page);
   const hidden = vi.spyOn(Machine.prototype, "hidden");
@@ -174,14 +174,14 @@ test("a page that nobody sees knows that after its session began anew", async ()
   expect(hidden).toHaveBeenCalledTimes(2);
 });
 
-test("a room is the same one in any spelling, by the browser's own tables", async () => {
+test("room names are normalized with the browser's Unicode tables", async () => {
   const session = await open(browser.open(S1));
   for (const name of ["Cafe\u0301", "\uff23AF\u00c9"]) session.act({ open_by_name: name });
   await until(() => expect(session.show(viewport).active?.name).toBe("Cafe\u0301"));
   expect(session.show(viewport).conversations).toHaveLength(2);
 });
 
-test("a browser in which storage is forbidden opens the page all the same", async () => {
+test("the app opens even if storage is blocked", async () => {
   for (const name of ["MACHINE", "document", "location", "navigator"]) vi.stubGlobal(name, {});
   const get = () => {
     throw new Error("forbidden");
@@ -193,7 +193,7 @@ test("a browser in which storage is forbidden opens the page all the same", asyn
   expect(opened).not.toBeInstanceOf(Error);
 });
 
-test("a page that a browser prepares begins once somebody opens it", async () => {
+test("a prerendered page starts only when it is opened", async () => {
   for (const name of ["MACHINE", "location", "navigator"]) vi.stubGlobal(name, {});
   const document = Object.assign(new EventTarget(), { prerendering: true });
   vi.stubGlobal("document", document);
@@ -206,7 +206,7 @@ test("a page that a browser prepares begins once somebody opens it", async () =>
   expect(callbacks).toEqual(["it is opened", "it begins"]);
 });
 
-test("a page that is hidden just before its next picture draws what is new all the same", async () => {
+test("changes are rendered even if the tab is hidden just before the next frame", async () => {
   vi.stubGlobal("requestAnimationFrame", () => 1);
   vi.stubGlobal("cancelAnimationFrame", () => undefined);
   vi.stubGlobal("document", { hidden: false });

@@ -6,10 +6,10 @@ import { FakeServers } from "../../dev/fake-servers.js";
 
 const callbacks = { kept: () => undefined, unkept: () => undefined };
 
-/** A token of that account. */
+/** Makes the nth token of an account. */
 const token = (account: number, nth: number) => new Uint8Array(33).fill(account).fill(nth, 32);
 
-test("what somebody left half said is nobody else's", async () => {
+test("drafts are only returned to the account that wrote them", async () => {
   const kept = await SessionStore.open(new Browser(new FakeServers()).open("http://127.0.0.1:1"), callbacks);
   const drafts = new Uint8Array([1, 2, 3]);
   await kept.token();
@@ -19,7 +19,7 @@ test("what somebody left half said is nobody else's", async () => {
   expect([1, 2].map((account) => kept.drafts_of(token(account, 2)).length)).toEqual([3, 0]);
 });
 
-test("a page that goes on as somebody else than the browser is by now does not turn it back", async () => {
+test("a tab that renews its token doesn't undo another tab's login or logout", async () => {
   const browser = new Browser(new FakeServers());
   const open = () => SessionStore.open(browser.open("http://127.0.0.1:1"), callbacks);
   const found = async () => (await open()).token();
