@@ -142,7 +142,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             isMuted={list.some((entry) => entry.is_active && entry.is_muted)}
             list={list}
             openSidebar={() => setOpen("list")}
-            openMembers={() => setOpen("crowd")}
+            openMembers={() => setOpen("members")}
             openRoom={(beside) => setOpen({ what: "room", beside: beside.getBoundingClientRect() })}
             pins={() => run("/pins")}
           />
@@ -162,8 +162,8 @@ export function App({ session, leave, isNewOwner = false }: Props) {
             redraw={draw}
             actions={{
               openUserCard,
-              again: (again) => act({ retry: again }),
-              drop: (drop) => act({ dismiss: drop }),
+              retry: (id) => act({ retry: id }),
+              dismiss: (id) => act({ dismiss: id }),
             }}
           />
         )}
@@ -185,7 +185,7 @@ export function App({ session, leave, isNewOwner = false }: Props) {
       )}
       {open &&
         !((open === "list" || open === "home") && hasSidebar) &&
-        !(open === "crowd" && (hasMemberPanel || !memberList)) && (
+        !(open === "members" && (hasMemberPanel || !memberList)) && (
           <ActiveDialog
             {...{ open, snapshot, session, leave, list: rooms, memberList, act, go, command: run, setOpen }}
           />

@@ -11,7 +11,7 @@ export interface FakeConversation {
   name: string;
   topic: string;
   pins: number;
-  lines: TimelineEntry[];
+  entries: TimelineEntry[];
   /** Older entries that haven't been loaded yet. */
   unloaded: TimelineEntry[];
   people: Member[];
@@ -32,7 +32,7 @@ export const person = (nick: string): ConversationId => ({ person: `account-${ni
 let lastId = 0;
 
 /** Makes a replicated timeline entry. */
-export function line(
+export function entry(
   kind: TimelineEntry["kind"],
   nick: string,
   text: TextSpan[] | string,
@@ -97,7 +97,7 @@ export function place(
     name,
     topic: "",
     pins: 0,
-    lines: [],
+    entries: [],
     unloaded: [],
     people: "room" in conversationId ? CREW : [],
     draft: "",
@@ -111,7 +111,7 @@ export function place(
   };
 }
 
-const first = (line: TimelineEntry): TimelineEntry => ({ ...line, is_first_unread: true });
+const first = (entry: TimelineEntry): TimelineEntry => ({ ...entry, is_first_unread: true });
 
 /** The initial conversations, as of `NOW`. */
 export function sampleConversations(): FakeConversation[] {
@@ -121,39 +121,39 @@ export function sampleConversations(): FakeConversation[] {
     place(room("deck"), "deck", {
       topic: "Anchor watch from eight. Harnesses on.",
       pins: 2,
-      lines: [
-        line(
+      entries: [
+        entry(
           "message",
           "skipper",
           "The wind turns to south-west tonight, 6 to 7. Second anchor before dinner, please.",
           92,
         ),
-        line(
+        entry(
           "message",
           "engineer",
           "On it. The port winch still slips, so I need a second pair of hands.",
           90,
         ),
-        line("message", "engineer", "After that it comes apart. I have the parts.", 89),
-        line("message", "radio", forecast, 74),
-        line("event", "skipper", "skipper set the topic: Anchor watch from eight. Harnesses on.", 60),
+        entry("message", "engineer", "After that it comes apart. I have the parts.", 89),
+        entry("message", "radio", forecast, 74),
+        entry("event", "skipper", "skipper set the topic: Anchor watch from eight. Harnesses on.", 60),
         first(
-          line(
+          entry(
             "message",
             "cook",
             "@bosun dinner at seven. It's soup, and it stays in the plate if you anchor well.",
             3,
           ),
         ),
-        line("message", "bosun", "Anchor is out, sixty metres of chain.", 1),
-        { ...line("message", "bosun", "It holds.", 1), delivery: "sending" },
+        entry("message", "bosun", "Anchor is out, sixty metres of chain.", 1),
+        { ...entry("message", "bosun", "It holds.", 1), delivery: "sending" },
       ],
     }),
     place(room("engine-room"), "engine-room", {
       topic: "Oil, heat, noise",
       unread: 12,
-      lines: Array.from({ length: 12 }, (_, n) => {
-        const one = line("message", n % 3 ? "engineer" : "mate", ENGINE[n % ENGINE.length] ?? "", 60 - n);
+      entries: Array.from({ length: 12 }, (_, n) => {
+        const one = entry("message", n % 3 ? "engineer" : "mate", ENGINE[n % ENGINE.length] ?? "", 60 - n);
         return n ? one : first(one);
       }),
     }),
@@ -162,24 +162,27 @@ export function sampleConversations(): FakeConversation[] {
       readOnlyReason: "Only moderators can post in watch-plan",
       unread: 3,
       mentions: 2,
-      lines: [
-        line("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
-        first(line("message", "skipper", "bosun, can you take the dog watch too?", 12)),
-        line("message", "mate", "I can, if bosun can't.", 11),
+      entries: [
+        entry("message", "skipper", "Eight to midnight: @bosun and radio.", 40),
+        first(entry("message", "skipper", "bosun, can you take the dog watch too?", 12)),
+        entry("message", "mate", "I can, if bosun can't.", 11),
       ],
     }),
     place(room("galley"), "galley", {
-      lines: [line("emote", "cook", "stirs the soup", 30)],
+      entries: [entry("emote", "cook", "stirs the soup", 30)],
       draft: "is there any coffee",
     }),
     place(room("lobby"), "lobby", { isMuted: true, unread: 40 }),
     place(person("radio"), "radio", {
       unread: 1,
       mentions: 1,
-      lines: [first(line("message", "radio", "Your mother called. She says: socks.", 8))],
+      entries: [first(entry("message", "radio", "Your mother called. She says: socks.", 8))],
     }),
     place(person("cook"), "cook", {
-      lines: [line("message", "bosun", "Is there bread?", 300), line("message", "cook", "There was.", 299)],
+      entries: [
+        entry("message", "bosun", "Is there bread?", 300),
+        entry("message", "cook", "There was.", 299),
+      ],
     }),
   ];
 }
@@ -198,6 +201,6 @@ export function olderMessages(count: number): TimelineEntry[] {
   return Array.from({ length: count }, (_, n) => {
     const words = ENGINE[n % ENGINE.length] ?? "";
     const text = n % 17 ? `${String(n)}: ${words.repeat(1 + (n % 4))}` : `${String(n)}:\n${words}\n${words}`;
-    return line("message", who[Math.floor(n / 3) % who.length] ?? "", text, 200 + (count - n) * 7);
+    return entry("message", who[Math.floor(n / 3) % who.length] ?? "", text, 200 + (count - n) * 7);
   });
 }

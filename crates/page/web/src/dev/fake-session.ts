@@ -20,7 +20,7 @@ import {
   MINUTE,
   NOW,
   type FakeConversation,
-  line,
+  entry,
   olderMessages,
   person,
   place,
@@ -192,8 +192,8 @@ export class FakeSession implements ChatSession {
   receive(nick: string, text: string, conversationId: ConversationId = room("deck")): void {
     const place = this.place(conversationId);
     if (!place) return;
-    const sent = line("message", nick, text);
-    place.lines.push(sent);
+    const sent = entry("message", nick, text);
+    place.entries.push(sent);
     const mentions = sent.mentions_me || "person" in conversationId;
     if (place !== this.#active || document.hidden) {
       place.unread += 1;
@@ -205,8 +205,8 @@ export class FakeSession implements ChatSession {
   }
 
   /** Appends an entry to the active conversation. */
-  put(line: TimelineEntry): void {
-    this.#active?.lines.push(line);
+  put(entry: TimelineEntry): void {
+    this.#active?.entries.push(entry);
     this.changed();
   }
 
@@ -252,8 +252,8 @@ export class FakeSession implements ChatSession {
     const conversationId = name.startsWith("@") ? person(name.slice(1)) : room(name.replace(/^#/, ""));
     if (!this.place(conversationId)) {
       const bare = name.replace(/^[#@]/, "");
-      const lines = "room" in conversationId ? [line("event", "bosun", "bosun joined")] : [];
-      const made = place(conversationId, bare, { lines, people: [] });
+      const entries = "room" in conversationId ? [entry("event", "bosun", "bosun joined")] : [];
+      const made = place(conversationId, bare, { entries, people: [] });
       this.#conversations.splice(
         "room" in conversationId
           ? this.#conversations.findIndex((p) => "person" in p.conversationId)
@@ -270,7 +270,7 @@ export class FakeSession implements ChatSession {
     if (!conversation || conversation.isLoading || !conversation.unloaded.length) return;
     conversation.isLoading = true;
     setTimeout(() => {
-      conversation.lines.unshift(...conversation.unloaded.splice(-PAGE));
+      conversation.entries.unshift(...conversation.unloaded.splice(-PAGE));
       conversation.isLoading = false;
       if (this.#seeksNew) this.#toFirstUnread();
       this.changed();
@@ -279,7 +279,7 @@ export class FakeSession implements ChatSession {
 
   /** Loads older entries up to the first unread one. */
   #toFirstUnread(): void {
-    this.#seeksNew = this.#active?.unloaded.some((line) => line.is_first_unread) ?? false;
+    this.#seeksNew = this.#active?.unloaded.some((entry) => entry.is_first_unread) ?? false;
     if (this.#seeksNew) this.#older();
   }
 
@@ -303,11 +303,11 @@ export class FakeSession implements ChatSession {
     else if (word === "topic" && rest) conversation.topic = rest;
     else if (word === "quit") this.connectionState = { closed: "" };
     else if (word === "join" || word === "msg") this.#find(word === "msg" ? `@${rest}` : rest);
-    else if (word === "help") this.put(line("info", "", `\`\`\`\n${HELP}\n\`\`\``));
-    else if (COMMANDS.includes(`/${word}`)) this.put(line("info", "", `/${word}: done`));
+    else if (word === "help") this.put(entry("info", "", `\`\`\`\n${HELP}\n\`\`\``));
+    else if (COMMANDS.includes(`/${word}`)) this.put(entry("info", "", `/${word}: done`));
     else {
       this.put(
-        line("error", "", `Unknown command /${word}. See /help. To send it as a message, type //${word}`),
+        entry("error", "", `Unknown command /${word}. See /help. To send it as a message, type //${word}`),
       );
       return false;
     }
@@ -383,7 +383,7 @@ export class FakeSession implements ChatSession {
   }
 
   #send(text: TimelineEntry["text"], kind: TimelineEntry["kind"] = "message"): void {
-    const sent: TimelineEntry = { ...line(kind, this.me, text), delivery: "sending" };
+    const sent: TimelineEntry = { ...entry(kind, this.me, text), delivery: "sending" };
     if (sent.author) sent.author.is_me = true;
     this.put(sent);
     if (this.connectionState !== "connected") return;
@@ -394,9 +394,9 @@ export class FakeSession implements ChatSession {
   }
 
   #take(id: number): TimelineEntry | undefined {
-    const lines = this.#active?.lines ?? [];
-    const at = lines.findIndex((line) => line.id === id);
-    return at < 0 ? undefined : lines.splice(at, 1)[0];
+    const entries = this.#active?.entries ?? [];
+    const at = entries.findIndex((entry) => entry.id === id);
+    return at < 0 ? undefined : entries.splice(at, 1)[0];
   }
 }
 
@@ -404,25 +404,25 @@ function activeConversationOf(place: FakeConversation, viewport: Viewport, role:
   const found =
     viewport.last === null
       ? -1
-      : place.lines.findIndex((line) => line.id === viewport.last && line.delivery !== "sending");
-  const end = found < 0 ? place.lines.length : found + 1;
+      : place.entries.findIndex((entry) => entry.id === viewport.last && entry.delivery !== "sending");
+  const end = found < 0 ? place.entries.length : found + 1;
   const start = Math.max(0, end - viewport.count);
   const { conversationId, name, topic, pins, people, draft, readOnlyReason } = place;
   const here = people.filter((one) => one.presence === "online").length;
-  const firstUnread = place.lines.findIndex((line) => line.is_first_unread);
+  const firstUnread = place.entries.findIndex((entry) => entry.is_first_unread);
   return {
     id: conversationId,
     name,
     topic,
     pins,
     draft,
-    entries: place.lines.slice(start, end),
+    entries: place.entries.slice(start, end),
     history:
       start > 0 ? "loaded" : place.isLoading ? "loading" : place.unloaded.length ? "unloaded" : "complete",
-    newer: place.lines.length - end,
-    first_unread: place.lines[firstUnread]?.id ?? null,
+    newer: place.entries.length - end,
+    first_unread: place.entries[firstUnread]?.id ?? null,
     has_unread_above:
-      place.unloaded.some((line) => line.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
+      place.unloaded.some((entry) => entry.is_first_unread) || (firstUnread >= 0 && firstUnread < start),
     members: { total: people.length, online: here, people },
     is_private: place.isPrivate,
     role: "room" in conversationId ? role : null,
@@ -441,4 +441,4 @@ Rooms  /join ROOM                            join or create a room
 You    /nick NAME                            change your nickname
        /away [REASON], /back                 set yourself away, or back`;
 
-export { MINUTE, NOW, line, person, room };
+export { MINUTE, NOW, entry, person, room };

@@ -5,7 +5,7 @@ import { render } from "preact";
 import { App } from "../app/app";
 import { guardComposition } from "../app/input/ime-guard";
 import { LoginScreen } from "../app/auth/login-screen";
-import { FakeSession, line } from "./fake-session";
+import { FakeSession, entry } from "./fake-session";
 import { InvitationScreen } from "../app/auth/invitation-screen";
 import { linkOf } from "../app/util/links";
 
@@ -53,17 +53,17 @@ switch (asked.get("scene")) {
     };
     fake.servers = fake.servers.map((server) => ({ ...server, is_up: false, is_current: false }));
     fake.put({
-      ...line("message", "bosun", "Drop the anchor."),
+      ...entry("message", "bosun", "Drop the anchor."),
       delivery: { rejected: "you are muted here" },
     });
     fake.put({
-      ...line("message", "bosun", "Drop it now."),
+      ...entry("message", "bosun", "Drop it now."),
       delivery: { unconfirmed: "the connection was lost" },
     });
-    fake.put(line("emote", "cook", "stirs the soup"));
-    fake.put(line("info", "", "the topic is: Anchor watch from eight."));
+    fake.put(entry("emote", "cook", "stirs the soup"));
+    fake.put(entry("info", "", "the topic is: Anchor watch from eight."));
     fake.put(
-      line("error", "", "Unknown command /jion. Did you mean /join? To send it as a message, type //jion"),
+      entry("error", "", "Unknown command /jion. Did you mean /join? To send it as a message, type //jion"),
     );
     void open();
     break;

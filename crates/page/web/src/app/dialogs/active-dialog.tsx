@@ -26,7 +26,7 @@ export type DialogState =
   | "invite_all"
   /** The sidebar and the member list as drawers, on narrow screens. */
   | "list"
-  | "crowd"
+  | "members"
   /** The list of conversations, reached by Back. */
   | "home"
   /** `name` is proposed for a new room. */
@@ -83,7 +83,7 @@ export function ActiveDialog(props: Props) {
     );
   }
   if (!conversation) return null;
-  if (open === "crowd") {
+  if (open === "members") {
     return (
       <Dialog name={`Members of ${conversation.name}`} variant="drawer right" onClose={onClose}>
         {memberList}

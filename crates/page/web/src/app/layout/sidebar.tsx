@@ -111,9 +111,9 @@ function Row({ entry, nth, go, row }: RowProps) {
         </span>
       )}
       {mentions > 0 ? (
-        <Count lines={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="call" />
+        <Count count={mentions} what={mentions === 1 ? "mention" : "mentions"} kind="call" />
       ) : unread > 0 ? (
-        <Count lines={unread} what="unread" kind="quiet" />
+        <Count count={unread} what="unread" kind="quiet" />
       ) : (
         entry.is_new && <b class="added">New</b>
       )}
@@ -121,10 +121,10 @@ function Row({ entry, nth, go, row }: RowProps) {
   );
 }
 
-function Count({ lines, what, kind }: { lines: number; what: string; kind: string }) {
+function Count({ count, what, kind }: { count: number; what: string; kind: string }) {
   return (
     <b class={kind}>
-      {formatCount(lines)}
+      {formatCount(count)}
       <span class="unseen"> {what}</span>
     </b>
   );

@@ -57,8 +57,8 @@ test("the composer follows the direction of its text", async () => {
 test("a www address is shown as written and opens with https", async () => {
   const page = await chatty.open();
   await page.evaluate(() => {
-    const [line] = window.fake.place({ room: "room-deck" })?.lines ?? [];
-    if (line) window.fake.put({ ...line, id: 9999, text: [{ link: "www.example.org/a" }] });
+    const [entry] = window.fake.place({ room: "room-deck" })?.entries ?? [];
+    if (entry) window.fake.put({ ...entry, id: 9999, text: [{ link: "www.example.org/a" }] });
   });
   const link = page.getByRole("link", { name: "www.example.org/a", exact: true });
   expect(await link.getAttribute("href")).toBe("https://www.example.org/a");

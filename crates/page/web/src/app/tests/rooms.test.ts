@@ -83,9 +83,9 @@ test("a room keeps its scroll position while another one is open", async () => {
   const position = () =>
     timeline(page).evaluate((timeline) => {
       const { top } = timeline.getBoundingClientRect();
-      const lines = [...timeline.querySelectorAll("[data-line]")];
-      const line = lines.find((line) => line.getBoundingClientRect().bottom > top);
-      return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
+      const entries = [...timeline.querySelectorAll("[data-line]")];
+      const entry = entries.find((entry) => entry.getBoundingClientRect().bottom > top);
+      return { text: entry?.textContent, top: (entry?.getBoundingClientRect().top ?? 0) - top };
     });
   const leaveAndReturn = async () => {
     for (const name of [/^galley/, /^deck/]) {

@@ -10,23 +10,23 @@ const chatty = await site();
 const seen = (page: Page) =>
   timeline(page).evaluate((timeline) => {
     const { top } = timeline.getBoundingClientRect();
-    const lines = [...timeline.querySelectorAll("[data-line]")];
-    const line = lines.find((line) => line.getBoundingClientRect().bottom > top);
-    return { text: line?.textContent, top: (line?.getBoundingClientRect().top ?? 0) - top };
+    const entries = [...timeline.querySelectorAll("[data-line]")];
+    const entry = entries.find((entry) => entry.getBoundingClientRect().bottom > top);
+    return { text: entry?.textContent, top: (entry?.getBoundingClientRect().top ?? 0) - top };
   });
 
 test("the scroll position holds while messages are added above and below", async () => {
   const page = await chatty.open("/?history=500&delay=150");
   // The first pages of history load without scrolling.
   await page.waitForFunction(() => (document.querySelector("[role=log]")?.scrollTop ?? 0) > 1000);
-  const here = await page.evaluate(() => window.fake.place({ room: "room-deck" })?.lines.length ?? 0);
+  const here = await page.evaluate(() => window.fake.place({ room: "room-deck" })?.entries.length ?? 0);
   await timeline(page).evaluate((timeline) => (timeline.scrollTop = 300));
   await rendered(page);
   const before = await seen(page);
   await receive(page, "soup!");
   // Wait for older messages, in addition to the one just received.
   await page.waitForFunction(
-    (here) => (window.fake.place({ room: "room-deck" })?.lines.length ?? 0) > here + 1,
+    (here) => (window.fake.place({ room: "room-deck" })?.entries.length ?? 0) > here + 1,
     here,
   );
   await rendered(page);
@@ -104,8 +104,8 @@ test("a button jumps to the first unread message, and disappears once that was s
   expect(await above.count()).toBe(0);
   await page.evaluate(() => {
     const deck = window.fake.place({ room: "room-deck" });
-    for (const line of [...(deck?.unloaded ?? []), ...(deck?.lines ?? [])])
-      line.is_first_unread = line === deck?.unloaded[120];
+    for (const entry of [...(deck?.unloaded ?? []), ...(deck?.entries ?? [])])
+      entry.is_first_unread = entry === deck?.unloaded[120];
     window.fake.changed();
   });
   await above.click();
@@ -121,16 +121,16 @@ test("only messages that were visible are marked as read", async () => {
   const page = await chatty.open("/", { viewport: { width: 1280, height: 420 } });
   await page.getByRole("button", { name: /^engine-room/ }).click();
   await rendered(page);
-  const lines = await page.evaluate(() =>
-    window.fake.place({ room: "room-engine-room" })?.lines.map((l) => l.id),
+  const entries = await page.evaluate(() =>
+    window.fake.place({ room: "room-engine-room" })?.entries.map((l) => l.id),
   );
   const shown = async () =>
     (await sentActions(page)).findLast((act) => typeof act === "object" && "mark_read" in act);
   // Twelve are unread, so the room opens at the first of them.
-  expect(lines?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
+  expect(entries?.slice(0, 8)).toContain(((await shown()) as { mark_read: number }).mark_read);
   await page.keyboard.press("Escape");
   await rendered(page);
-  expect(await shown()).toEqual({ mark_read: lines?.at(-1) });
+  expect(await shown()).toEqual({ mark_read: entries?.at(-1) });
 });
 
 test("messages that arrive in a hidden tab are marked as read when it becomes visible", async () => {
@@ -162,8 +162,8 @@ test("user content is never interpreted as HTML", async () => {
     const place = fake.place({ room: "room-deck" });
     if (place) [place.topic, place.name] = [evil, evil];
     place?.people.push({ account: evil, nick: evil, role: "moderator", presence: "online" });
-    const [line] = place?.lines ?? [];
-    if (line) fake.put({ ...line, id: 9999, text: [{ link: "javascript:alert(1)" }] });
+    const [entry] = place?.entries ?? [];
+    if (entry) fake.put({ ...entry, id: 9999, text: [{ link: "javascript:alert(1)" }] });
     fake.changed();
   }, evil);
   await rendered(page);

@@ -9,7 +9,7 @@ import { linkOf } from "../util/links";
 import { ClusterLogo } from "../components/cluster-logo";
 import { MessageWindow } from "../timeline/message-window";
 import { groupMessages } from "../timeline/message-grouping";
-import { NOW, line } from "../../dev/conversation-fixtures";
+import { NOW, entry } from "../../dev/conversation-fixtures";
 import { directionOf } from "../timeline/message-text";
 
 vi.stubGlobal("document", { hidden: true });
@@ -28,21 +28,21 @@ test("the message window holds its anchor through a flood, and scrolling down sk
   for (let n = 0; n < 500; n++) fake.receive("cook", String(n));
   const seen = new Set<number>();
   let conversation = messageWindow.update(anchor).active;
-  expect(conversation?.entries.map((line) => line.id)).toContain(anchor);
+  expect(conversation?.entries.map((entry) => entry.id)).toContain(anchor);
   do {
     expect(conversation?.entries.length).toBeLessThanOrEqual(200);
-    for (const line of conversation?.entries ?? []) seen.add(line.id);
+    for (const entry of conversation?.entries ?? []) seen.add(entry.id);
     messageWindow.down();
     conversation = messageWindow.update(conversation?.entries[100]?.id ?? 0).active;
   } while (!messageWindow.isAtNewest);
-  for (const line of conversation?.entries ?? []) seen.add(line.id);
+  for (const entry of conversation?.entries ?? []) seen.add(entry.id);
   expect(seen.size).toBe(508);
 });
 
 test("one author's messages are grouped until a new day, a pause or the unread marker", () => {
-  const said = (minutesAgo: number) => line("message", "cook", "soup", minutesAgo);
-  const lines = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
-  const rows = groupMessages(lines, NOW).map((row) =>
+  const said = (minutesAgo: number) => entry("message", "cook", "soup", minutesAgo);
+  const entries = [said(2000), said(20), said(18), said(9), { ...said(8), is_first_unread: true }, said(7)];
+  const rows = groupMessages(entries, NOW).map((row) =>
     "day" in row ? row.day : "isNew" in row ? "new" : row.isContinuation,
   );
   const days = ["Thursday, 17 December", "Friday, 18 December"];
@@ -50,7 +50,7 @@ test("one author's messages are grouped until a new day, a pause or the unread m
 });
 
 test("the quick switcher ranks matches like the terminal client", () => {
-  const entry = (name: string, unread = 0, mentions = 0, kind = "room"): ConversationSummary => ({
+  const summary = (name: string, unread = 0, mentions = 0, kind = "room"): ConversationSummary => ({
     id: kind === "room" ? { room: name } : { person: name },
     ...{
       name,
@@ -64,11 +64,11 @@ test("the quick switcher ranks matches like the terminal client", () => {
     },
   });
   const list = [
-    entry("deck"),
-    entry("engine-room", 12),
-    entry("galley", 2, 2),
-    entry("mess-deck"),
-    entry("Radek", 0, 0, "person"),
+    summary("deck"),
+    summary("engine-room", 12),
+    summary("galley", 2, 2),
+    summary("mess-deck"),
+    summary("Radek", 0, 0, "person"),
   ];
   const directory = ["deck", "depot"].map((name) => ({ id: name, name, topic: "", members: 1 }));
   const found = (typed: string) =>

@@ -10,34 +10,34 @@ export type Row =
   | { day: string }
   | { isNew: true }
   /** `isContinuation` means that the entry is grouped with the previous one. */
-  | { line: TimelineEntry; isContinuation: boolean };
+  | { entry: TimelineEntry; isContinuation: boolean };
 
 /** Turns entries into rows, starting with a day divider. `now` is the servers' time. */
-export function groupMessages(lines: TimelineEntry[], now: number): Row[] {
+export function groupMessages(entries: TimelineEntry[], now: number): Row[] {
   const rows: Row[] = [];
   let day = 0;
   let before: TimelineEntry | null = null;
-  for (const line of lines) {
-    const time = line.time_ms || now;
+  for (const entry of entries) {
+    const time = entry.time_ms || now;
     const today = time ? dayNumber(time) : day;
     if (today !== day) {
       rows.push({ day: formatDay(time, now) });
       day = today;
       before = null;
     }
-    if (line.is_first_unread) {
+    if (entry.is_first_unread) {
       rows.push({ isNew: true });
       before = null;
     }
-    rows.push({ line, isContinuation: before !== null && isContinuationOf(before, line) });
-    before = line;
+    rows.push({ entry, isContinuation: before !== null && isContinuationOf(before, entry) });
+    before = entry;
   }
   return rows;
 }
 
-function isContinuationOf(before: TimelineEntry, line: TimelineEntry): boolean {
+function isContinuationOf(before: TimelineEntry, entry: TimelineEntry): boolean {
   const isOneSpeaker =
-    before.kind === "message" && line.kind === "message" && before.author?.account === line.author?.account;
-  const isSoon = !line.time_ms || !before.time_ms || line.time_ms - before.time_ms < GROUP_MS;
+    before.kind === "message" && entry.kind === "message" && before.author?.account === entry.author?.account;
+  const isSoon = !entry.time_ms || !before.time_ms || entry.time_ms - before.time_ms < GROUP_MS;
   return isOneSpeaker && isSoon;
 }

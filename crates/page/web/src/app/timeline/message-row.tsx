@@ -12,12 +12,12 @@ import { formatIso, formatTime, formatDateTime } from "../util/time-format";
 export interface MessageActions {
   /** Called when an author's name is clicked. */
   openUserCard: (who: Author, beside: Element) => void;
-  again: (line: number) => void;
-  drop: (line: number) => void;
+  retry: (id: number) => void;
+  dismiss: (id: number) => void;
 }
 
 interface Props {
-  line: TimelineEntry;
+  entry: TimelineEntry;
   isContinuation: boolean;
   actions: MessageActions;
 }
@@ -25,7 +25,7 @@ interface Props {
 /** A timeline entry. It only renders again if it has changed, which few do. */
 export class MessageRow extends Component<Props> {
   override shouldComponentUpdate(next: Props) {
-    return next.isContinuation !== this.props.isContinuation || !deepEqual(next.line, this.props.line);
+    return next.isContinuation !== this.props.isContinuation || !deepEqual(next.entry, this.props.entry);
   }
 
   override render(props: Props) {
@@ -33,15 +33,15 @@ export class MessageRow extends Component<Props> {
   }
 }
 
-function draw({ line, isContinuation, actions }: Props) {
+function draw({ entry, isContinuation, actions }: Props) {
   const body = (
-    <div class="text" dir={directionOf(line.text)}>
-      <MessageText text={line.text} />
-      <DeliveryStatus line={line} actions={actions} />
+    <div class="text" dir={directionOf(entry.text)}>
+      <MessageText text={entry.text} />
+      <DeliveryStatus entry={entry} actions={actions} />
     </div>
   );
-  const attributes = { "data-line": line.id };
-  switch (line.kind) {
+  const attributes = { "data-line": entry.id };
+  switch (entry.kind) {
     case "event":
       return (
         <div class="line fact" {...attributes}>
@@ -51,11 +51,11 @@ function draw({ line, isContinuation, actions }: Props) {
     case "info":
     case "error":
       return (
-        <div class={line.kind === "info" ? "line answer" : "line trouble"} {...attributes}>
+        <div class={entry.kind === "info" ? "line answer" : "line trouble"} {...attributes}>
           {body}
           <button
             class="quiet"
-            onClick={() => actions.drop(line.id)}
+            onClick={() => actions.dismiss(entry.id)}
             aria-label="Dismiss"
             title="Only visible to you. Dismiss"
           >
@@ -66,29 +66,29 @@ function draw({ line, isContinuation, actions }: Props) {
     case "emote":
     case "notice":
       return (
-        <div class={line.kind === "emote" ? "line done" : "line done told"} {...attributes}>
-          <Time ms={line.time_ms} />
-          <div class="text" dir={directionOf(line.text)}>
-            {line.author && <Name who={line.author} actions={actions} />}
-            {line.kind === "emote" ? " " : ": "}
-            <MessageText text={line.text} />
-            <DeliveryStatus line={line} actions={actions} />
+        <div class={entry.kind === "emote" ? "line done" : "line done told"} {...attributes}>
+          <Time ms={entry.time_ms} />
+          <div class="text" dir={directionOf(entry.text)}>
+            {entry.author && <Name who={entry.author} actions={actions} />}
+            {entry.kind === "emote" ? " " : ": "}
+            <MessageText text={entry.text} />
+            <DeliveryStatus entry={entry} actions={actions} />
           </div>
         </div>
       );
     case "message":
       return isContinuation ? (
         <div class="line more" {...attributes}>
-          <Time ms={line.time_ms} />
-          <span class="unseen">{line.author && nameOf(line.author)}: </span>
+          <Time ms={entry.time_ms} />
+          <span class="unseen">{entry.author && nameOf(entry.author)}: </span>
           {body}
         </div>
       ) : (
         <div class="line said" {...attributes}>
-          <Avatar nick={line.author ? nameOf(line.author) : "?"} />
+          <Avatar nick={entry.author ? nameOf(entry.author) : "?"} />
           <div class="head-line">
-            {line.author && <Name who={line.author} actions={actions} />}
-            <Time ms={line.time_ms} />
+            {entry.author && <Name who={entry.author} actions={actions} />}
+            <Time ms={entry.time_ms} />
           </div>
           {body}
         </div>
@@ -133,10 +133,10 @@ function Time({ ms }: { ms: number }) {
 
 /** The state of a message that isn't replicated yet. CSS delays the states that are usually brief. */
 function DeliveryStatus({
-  line: { id, delivery: state },
+  entry: { id, delivery: state },
   actions,
 }: {
-  line: TimelineEntry;
+  entry: TimelineEntry;
   actions: MessageActions;
 }) {
   if (state === "replicated") return null;
@@ -156,13 +156,13 @@ function DeliveryStatus({
         {reason && ": "}
         <bdi>{reason}</bdi>
       </span>
-      <button onClick={() => actions.again(id)}>retry</button>
+      <button onClick={() => actions.retry(id)}>retry</button>
       <ConfirmButton
         title="Discard this message?"
         action="Discard"
         label="discard…"
         variant=""
-        onConfirm={() => actions.drop(id)}
+        onConfirm={() => actions.dismiss(id)}
       >
         Its text is removed from this device, so you can't send it again.
       </ConfirmButton>

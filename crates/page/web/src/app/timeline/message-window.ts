@@ -12,7 +12,7 @@ export const STEP = 50;
 export const ENTRIES_MAX = 200;
 
 /** Whether an entry has its final position in the timeline. Messages that are still being sent don't. */
-const hasPosition = (line: TimelineEntry) => line.delivery !== "sending";
+const hasPosition = (entry: TimelineEntry) => entry.delivery !== "sending";
 
 /** Where a message stood on the screen. */
 export interface ScrollAnchor {
@@ -85,11 +85,11 @@ export class MessageWindow {
     if (conversation?.history !== "loaded") return false;
     this.#count = conversation.entries.length + STEP;
     const last = conversation.entries.findLastIndex(
-      (line, at) => hasPosition(line) && at < conversation.entries.length + ENTRIES_MAX - this.#count,
+      (entry, at) => hasPosition(entry) && at < conversation.entries.length + ENTRIES_MAX - this.#count,
     );
     if (this.#count <= ENTRIES_MAX || last < 0) return true;
     const cut = conversation.entries.slice(last + 1).filter(hasPosition);
-    this.#below = [...cut.map((line) => line.id), ...this.#below];
+    this.#below = [...cut.map((entry) => entry.id), ...this.#below];
     this.#lastId = conversation.entries[last]?.id ?? null;
     this.#count = ENTRIES_MAX;
     return true;
@@ -107,7 +107,7 @@ export class MessageWindow {
     }
     if (this.#below.length < STEP) {
       const below = this.#session.show({ count: conversation.newer, last: null }).active?.entries ?? [];
-      this.#below = below.filter(hasPosition).map((line) => line.id);
+      this.#below = below.filter(hasPosition).map((entry) => entry.id);
     }
     this.#lastId = this.#below[STEP - 1] ?? null;
     this.#below.splice(0, STEP);
@@ -176,13 +176,13 @@ export class MessageWindow {
   }
 
   #has(id: number): boolean {
-    return this.#active?.entries.some((line) => line.id === id) ?? false;
+    return this.#active?.entries.some((entry) => entry.id === id) ?? false;
   }
 
   /** Stops following new entries, because more have arrived than fit into the window. */
-  #hold(lines: TimelineEntry[], anchor: number): void {
-    const at = lines.findIndex((line) => line.id === anchor);
-    const last = lines.slice(0, at + ENTRIES_MAX / 2).findLast(hasPosition);
+  #hold(entries: TimelineEntry[], anchor: number): void {
+    const at = entries.findIndex((entry) => entry.id === anchor);
+    const last = entries.slice(0, at + ENTRIES_MAX / 2).findLast(hasPosition);
     this.#lastId = at < 0 ? null : (last?.id ?? null);
     this.#below = [];
     this.#count = ENTRIES_MAX;

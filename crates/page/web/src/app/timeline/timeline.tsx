@@ -140,8 +140,8 @@ export class Timeline extends Component<Props, State> {
       this.#isAtEnd = fits && this.props.messageWindow.isAtNewest;
       if (fresh) scroller.scrollTop = fresh.offsetTop - CONTEXT_PX;
     } else if (scrollAnchor && !this.#isAtEnd) {
-      const line = scroller.querySelector(`[data-line="${String(scrollAnchor.id)}"]`);
-      if (line) scroller.scrollTop += this.#topOf(line) - scrollAnchor.top;
+      const entry = scroller.querySelector(`[data-line="${String(scrollAnchor.id)}"]`);
+      if (entry) scroller.scrollTop += this.#topOf(entry) - scrollAnchor.top;
     }
     if (this.#isAtEnd) scroller.scrollTop = scroller.scrollHeight;
     this.#top = scroller.scrollTop;
@@ -167,16 +167,16 @@ export class Timeline extends Component<Props, State> {
     const scroller = this.#scroller.current;
     if (!scroller?.clientHeight) return;
     this.#scrollAnchor = this.#measure();
-    const lines = [...scroller.querySelectorAll<HTMLElement>("[data-line]")];
+    const entries = [...scroller.querySelectorAll<HTMLElement>("[data-line]")];
     const end = scroller.getBoundingClientRect().bottom + 2;
-    const seen = partitionPoint(lines, (line) => line.getBoundingClientRect().bottom > end);
-    const placed = conversation.entries.slice(0, seen).findLast((line) => line.delivery !== "sending");
+    const seen = partitionPoint(entries, (entry) => entry.getBoundingClientRect().bottom > end);
+    const placed = conversation.entries.slice(0, seen).findLast((entry) => entry.delivery !== "sending");
     if (placed && placed.id !== this.#lastRead && document.visibilityState === "visible") {
       this.#lastRead = placed.id;
       session.act({ mark_read: placed.id });
     }
     const isFar = this.#distanceToEnd(scroller) > SHOW_COUNT_PX || conversation.newer > 0;
-    const below = isFar ? lines.length - seen + conversation.newer : 0;
+    const below = isFar ? entries.length - seen + conversation.newer : 0;
     const state = { below, isNewAbove: this.#isNewAbove(scroller), isLive: this.#isAtEnd };
     if (!deepEqual(state, this.state)) this.setState(state);
 
@@ -200,26 +200,26 @@ export class Timeline extends Component<Props, State> {
     return scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight;
   }
 
-  #topOf(line: Element): number {
-    return line.getBoundingClientRect().top - (this.#scroller.current?.getBoundingClientRect().top ?? 0);
+  #topOf(entry: Element): number {
+    return entry.getBoundingClientRect().top - (this.#scroller.current?.getBoundingClientRect().top ?? 0);
   }
 
   /**
    * Whether screen readers should announce this update. They announce appended messages, but not older history or the
    * contents of a newly opened conversation.
    */
-  #shouldAnnounce(lines: TimelineEntry[]): boolean {
-    const isHere = (line: TimelineEntry | undefined) =>
-      line !== undefined && this.#scroller.current?.querySelector(`[data-line="${String(line.id)}"]`);
-    if (!isHere(lines[0])) this.#isAnnouncing = false;
-    else if (!isHere(lines.at(-1))) this.#isAnnouncing = true;
+  #shouldAnnounce(entries: TimelineEntry[]): boolean {
+    const isHere = (entry: TimelineEntry | undefined) =>
+      entry !== undefined && this.#scroller.current?.querySelector(`[data-line="${String(entry.id)}"]`);
+    if (!isHere(entries[0])) this.#isAnnouncing = false;
+    else if (!isHere(entries.at(-1))) this.#isAnnouncing = true;
     return this.#isAnnouncing;
   }
 
   #measure(): ScrollAnchor | null {
-    const lines = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-line]") ?? [])];
-    const line = lines[partitionPoint(lines, (line) => this.#topOf(line) + line.offsetHeight > 0)];
-    return line ? { id: Number(line.dataset.line), top: this.#topOf(line) } : null;
+    const entries = [...(this.#scroller.current?.querySelectorAll<HTMLElement>("[data-line]") ?? [])];
+    const entry = entries[partitionPoint(entries, (entry) => this.#topOf(entry) + entry.offsetHeight > 0)];
+    return entry ? { id: Number(entry.dataset.line), top: this.#topOf(entry) } : null;
   }
 
   override render({ conversation, now, actions }: Props) {
@@ -256,8 +256,8 @@ export class Timeline extends Component<Props, State> {
               );
             return (
               <MessageRow
-                key={row.line.id}
-                line={row.line}
+                key={row.entry.id}
+                entry={row.entry}
                 isContinuation={row.isContinuation}
                 actions={actions}
               />

@@ -7,4 +7,4 @@ export const totalMentions = (list: ConversationSummary[]) =>
   list.reduce((sum, entry) => sum + entry.mentions, 0);
 
 /** Formats a count. The view caps counts at 100. */
-export const formatCount = (lines: number) => (lines < 100 ? String(lines) : "99+");
+export const formatCount = (count: number) => (count < 100 ? String(count) : "99+");
