@@ -68,7 +68,7 @@ fn a_restore_that_would_harm_is_refused_and_touches_nothing() {
     cluster.ok(&["down"]);
     let stopped = cluster.folder().join("stopped");
     cluster.operate_on("s1", "backup", &["--out", path(&stopped)]).expect("of a stopped one");
-    assert!(restore(&file, &[]).contains("the data folder holds data ("));
+    assert!(restore(&file, &[]).contains("the data folder is not empty ("));
 
     let data = cluster.server("s1").data();
     fs::remove_dir_all(&data).expect("the disk is lost");
@@ -83,13 +83,13 @@ fn a_restore_that_would_harm_is_refused_and_touches_nothing() {
     let certificate = cluster.server("s1").home().join("server.pem");
     let before = fs::read(&certificate).expect("a certificate");
     fs::write(&bad, &whole[..whole.len() - 7]).expect("writable");
-    assert!(restore(&bad, &dir).contains("cut off"));
+    assert!(restore(&bad, &dir).contains("truncated"));
     let mut flipped = whole.clone();
     flipped[whole.len() / 2] ^= 1;
     fs::write(&bad, &flipped).expect("writable");
     assert!(restore(&bad, &dir).contains("damaged"));
     fs::write(&bad, "something else").expect("writable");
-    assert!(restore(&bad, &dir).contains("no backup of chatty"));
+    assert!(restore(&bad, &dir).contains("not a chatty backup"));
 
     assert!(!data.exists(), "no data folder was made");
     assert_eq!(fs::read(&certificate).expect("a certificate"), before, "nothing was issued");
@@ -112,7 +112,7 @@ fn a_backup_beside_the_data_leaves_the_server_the_room_that_it_keeps_free() {
     let running = backup();
     cluster.ok(&["down"]);
     for why in [running, backup()] {
-        assert!(why.contains("name a file on another one"), "{why}");
+        assert!(why.contains("write the backup to another volume"), "{why}");
     }
     assert!(!file.exists() && !file.with_extension("part").exists(), "nothing is left of it");
 }

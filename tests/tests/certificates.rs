@@ -40,7 +40,7 @@ fn a_renewed_certificate_is_taken_by_the_running_server_and_no_client_notices() 
         (left == Some(19)).then_some(()).ok_or_else(|| format!("{left:?}"))
     });
     cluster.logs("s1", "that it ends soon", |line| {
-        line.contains("WARN") && line.contains("the certificate ends in 19 days")
+        line.contains("WARN") && line.contains("the certificate expires in 19 days")
     });
     // Every link shows it, too: each is made once more.
     for (other, before) in before {
@@ -60,7 +60,7 @@ fn a_renewed_certificate_is_taken_by_the_running_server_and_no_client_notices() 
     assert!(told.contains("valid for 4 more days"), "{told}");
     assert_eq!(days_left(&cluster, "s1"), Some(4), "at once, when asked to");
     cluster.logs("s1", "that it ends very soon", |line| {
-        line.contains("ERROR") && line.contains("the certificate ends in 4 days")
+        line.contains("ERROR") && line.contains("the certificate expires in 4 days")
     });
 }
 
@@ -80,17 +80,19 @@ fn an_expired_certificate_is_refused_with_the_reason_in_both_logs_until_it_is_re
     cluster.ok(&["start", "s1"]);
 
     cluster.logs("s1", "whose certificate it refused to dial", |line| {
-        line.contains("not linked: by this machine's clock the certificate of")
-            && line.contains("has ended")
+        line.contains("not linked: the certificate of")
+            && line.contains("has expired according to this machine's clock")
     });
     cluster.logs("s1", "whom it refused", |line| {
-        line.contains("its certificate is out of time: renew it (chatty-server renew)")
+        line.contains("its certificate has expired: check the clocks, then renew it")
     });
     cluster.logs("s2", "why it is refused when it dials", |line| {
-        line.contains("does not take our certificate") && line.contains("renew it")
+        line.contains("rejected our certificate") && line.contains("renew it")
     });
     cluster.logs("s2", "why it is refused when it is dialled", |line| {
-        line.contains("it says that our certificate is out of time: renew it")
+        line.contains(
+            "it reports that our certificate has expired: check the clocks, then renew it",
+        )
     });
 
     renew(&cluster, "s2", &[]);
@@ -114,9 +116,9 @@ fn a_server_of_a_foreign_cluster_is_refused_with_the_reason_in_both_logs() {
         line.contains("is not a server of this cluster")
     });
     cluster.logs("s1", "that a stranger dialled it", |line| {
-        line.contains("it trusts another authority than the one of our certificate")
+        line.contains("it does not trust the authority that issued our certificate")
     });
-    for reason in ["is not a server of this cluster", "it trusts another authority"] {
+    for reason in ["is not a server of this cluster", "it does not trust the authority"] {
         stranger.logs(reason, |line| line.contains(reason)).expect("it is told, too");
     }
     let receipt = cluster.person("ann").on("s1").say(ROOM, "alone");

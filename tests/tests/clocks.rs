@@ -84,9 +84,11 @@ fn a_server_started_with_a_clock_a_year_off_takes_no_writes_until_it_is_mended()
         cluster.ok(&["start", "s3"]);
         cluster.wait_linked();
     }
-    for (off, why) in [(YEAR, "the certificate has expired, by"), (-YEAR, "made in the future")] {
+    for (off, why) in
+        [(YEAR, "the certificate has expired according to"), (-YEAR, "is not valid yet")]
+    {
         cluster.logs("s3", &format!("{off} s off"), |line| {
-            line.contains("ERROR") && line.contains(why) && line.contains("mend the clock")
+            line.contains("ERROR") && line.contains(why) && line.contains("correct the clock")
         });
     }
     let history = cluster.one_history(ROOM);

@@ -43,7 +43,7 @@ fn every_command_may_be_repeated() {
     }
     let dead = cluster.script(&["pid", "s1"]);
     assert_eq!(dead.status.code(), Some(1));
-    assert!(errors(&dead).contains("s1 does not run"), "{}", errors(&dead));
+    assert!(errors(&dead).contains("s1 is not running"), "{}", errors(&dead));
     for command in ["wipe", "wipe", "start", "start", "wipe"] {
         cluster.ok(&[command, "s1"]);
     }
@@ -241,9 +241,9 @@ fn a_folder_that_this_user_may_not_use_is_one_clear_line() {
     let (dir, new) = (cluster.dir(), locked.join("new"));
     let file = cluster.folder().join("file");
     let calls: [(&[&str], &Path, &str); 7] = [
-        (&["up"], &locked, "nothing can be made in"),
-        (&["up"], &new, "nothing can be made in"),
-        (&["up"], &file, "is no folder"),
+        (&["up"], &locked, "cannot create files in"),
+        (&["up"], &new, "cannot create files in"),
+        (&["up"], &file, "is not a folder"),
         (&["up"], &dir, "cannot use"),
         (&["status"], &dir, "cannot use"),
         (&["kill", "s1"], &dir, "cannot use"),

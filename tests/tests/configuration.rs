@@ -75,13 +75,12 @@ fn sighup_reads_the_log_level_again_and_the_server_goes_on() {
     let pid = cluster.pid("s1");
     change(&cluster, "# level = \"info\"", "level = \"debug\"");
     cluster.signal("s1", Signal::SIGHUP);
-    cluster
-        .logs("s1", "its new level", |line| line.contains("the log has level debug from now on"));
+    cluster.logs("s1", "its new level", |line| line.contains("the log level is now debug"));
     // Somebody begins TLS, and hangs up: a detail.
     let mut door = TcpStream::connect(("127.0.0.1", cluster.base_port())).expect("the page");
     door.write_all(&[22]).expect("it is read");
     drop(door);
-    cluster.logs("s1", "a detail", |line| line.contains("DEBUG") && line.contains("no TLS"));
+    cluster.logs("s1", "a detail", |line| line.contains("DEBUG") && line.contains("TLS handshake"));
 
     change(&cluster, "level = \"debug\"", "level = \"loud\"");
     cluster.signal("s1", Signal::SIGHUP);

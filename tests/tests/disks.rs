@@ -75,7 +75,7 @@ fn a_bit_flipped_under_a_running_server_is_found_by_verify_cut_out_and_fetched_a
     assert_all_there(&cluster, &said);
     assert_eq!(cluster.pid("s2"), pid, "it is the same process");
     let log = cluster.log_of("s2");
-    assert!(log.contains("DAMAGED") && log.contains("mended"), "{log}");
+    assert!(log.contains("DAMAGED") && log.contains("repaired: "), "{log}");
     for other in ["s1", "s3"] {
         let log = cluster.log_of(other);
         assert!(!log.contains("DAMAGED") && !log.contains("ROLLED BACK"), "{other}: {log}");

@@ -43,7 +43,7 @@ fn a_copied_data_folder_is_refused_while_the_original_runs_and_a_restart_is_not(
 
     let copied = run_copy(&cluster, folder);
 
-    let what_to_do = ["ERROR", "DUPLICATE", "s3 runs twice", "Stop the copy"];
+    let what_to_do = ["ERROR", "DUPLICATE", "s3 is in use twice", "Stop the copy"];
     for server in ["s1", "s2"] {
         cluster.logs(server, "that there is a copy", has(&what_to_do));
         let refused = format!("{server} refused");
@@ -88,7 +88,7 @@ fn the_disk_that_a_slot_had_before_is_refused_and_the_link_to_the_new_one_stays(
     old.logs("why", has(&["fenced", "generation", "Wipe this server"])).expect("it is told");
     let after = ["s1", "s2"].map(|server| links_to_s3(&cluster.log_of(server)));
     assert_eq!(after, linked, "it never took the place of the new one");
-    let lost = "a newer connection is the link";
+    let lost = "replaced by a newer connection";
     assert!(!cluster.log_of("s3").contains(lost), "the new one was not cut off");
     cluster.wait_linked();
 }

@@ -41,15 +41,18 @@ fn a_command_says_once_and_soon_why_no_server_answers() {
     // It goes on waiting for 45 s.
     eventually("it is said what is tried", SHORT, || {
         let said = flow.said();
-        let why =
-            said.contains("no server of the cluster answers yet: nobody listens on 127.0.0.1");
+        let why = said
+            .contains("no server of the cluster answers yet: nothing is listening on 127.0.0.1");
         why.then_some(()).ok_or(said)
     });
     drop(flow);
 
     let why = ann.refused(&["rooms"]);
     assert_eq!(why.matches("answers yet").count(), 1, "{why}");
-    assert!(why.contains("answers: nobody listens on 127.0.0.1"), "the end says it again: {why}");
+    assert!(
+        why.contains("answers: nothing is listening on 127.0.0.1"),
+        "the end says it again: {why}"
+    );
 }
 
 #[test]

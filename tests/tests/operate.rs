@@ -99,13 +99,13 @@ fn what_is_on_one_disk_alone_is_not_left_behind_by_a_drain_unless_it_is_forced()
     let pid = cluster.pid("s1");
 
     let refused = cluster.operate_on("s1", "drain", &["--limit", "1"]).unwrap_err();
-    assert!(refused.contains("not on the disks of most voters yet"), "{refused}");
+    assert!(refused.contains("not stored by a majority of voters yet"), "{refused}");
     assert!(refused.contains("(not linked: s2, s3)"), "{refused}");
     assert_eq!(cluster.pid("s1"), pid, "it goes on");
     assert_eq!(cluster.history("s1", ROOM).len(), 1, "and takes clients");
 
     let done = cluster.operate_on("s1", "drain", &["--limit", "1", "--force"]).expect("it stops");
-    assert!(done.contains("not on the disks of most voters yet"), "{done}");
+    assert!(done.contains("not stored by a majority of voters yet"), "{done}");
     assert_eq!(cluster.status_of("s1")["state"], "down");
     // The command waits until it has let go of its data.
     cluster.start_all();
@@ -134,7 +134,7 @@ fn a_drain_that_is_interrupted_is_given_up() {
     cluster.logs("s1", "that it is draining", |line| line.contains("on the disk of s2"));
     drain.kill().expect("it runs");
     drain.wait().expect("it is our child");
-    cluster.logs("s1", "that it is given up", |line| line.contains("the drain is given up"));
+    cluster.logs("s1", "that it is given up", |line| line.contains("drain cancelled"));
     cluster.signal("s2", Signal::SIGCONT);
     assert_eq!(ann.say(ROOM, "after")["server"], "s1");
 }

@@ -86,8 +86,8 @@ fn a_key_and_then_a_certificate_of_another_cluster_are_refused() {
     }
     let config = one.server("s1").config();
     for (file, why) in [
-        ("server.key", "server.pem: the key does not belong to the certificate"),
-        ("server.pem", "server.pem: the certificate is of cluster"),
+        ("server.key", "server.pem: the key does not match the certificate"),
+        ("server.pem", "server.pem: the certificate belongs to cluster"),
     ] {
         let foreign = other.server("s1").home().join(file);
         fs::copy(foreign, config.with_file_name(file)).expect("both exist");
@@ -122,7 +122,7 @@ fn servers_with_other_lists_of_servers_do_not_link_and_both_say_why() {
 
     cluster.ok(&["start", "s1"]);
     cluster.ok(&["start", "s2"]);
-    let why = "the voters are s1, s2, by s2 they are s1, s2, s3";
+    let why = "s1 has the voters s1, s2, but s2 has s1, s2, s3";
     for server in ["s1", "s2"] {
         cluster.logs(server, "why", |line| line.contains("ERROR") && line.contains(why));
     }

@@ -123,8 +123,8 @@ fn servers_that_keep_rooms_for_other_times_link_and_both_say_so_once() {
     let (usual, wrong) = ("(days = 0, messages = 0)", "(days = 30, messages = 7)");
     let told = |by: &str, of: &str, (there, here): (&str, &str)| {
         let words = format!(
-            "{of} has another [retention] in its server.toml {there} than this server {here}: rooms \
-             without a policy of their own keep what the server that sets their floor says"
+            "{of} has a different [retention] in its server.toml {there} than this server {here}: rooms \
+             without their own policy follow whichever server sets their retention limit"
         );
         let log = cluster.log_of(by);
         log.lines().filter(|line| line.contains("WARN") && line.contains(&words)).count()

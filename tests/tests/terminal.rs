@@ -150,7 +150,7 @@ fn a_person_is_told_why_no_server_answers() {
     cluster.ok(&["down"]);
     let ann = Terminal::start(&cluster.person("ann"));
     ann.shows("Messages are queued.");
-    ann.shows("nobody listens on 127.0.0.1");
+    ann.shows("nothing is listening on 127.0.0.1");
     ann.press("C-d");
     ann.ends_cleanly();
 }

@@ -143,8 +143,10 @@ fn a_server_whose_loop_stands_still_ends_itself_and_its_clients_go_on_elsewhere(
     held.have_ended();
     let status = server.wait().expect("it ends");
     assert_eq!(status.code(), Some(EXIT_CODE), "{status}");
-    cluster.logs("s1", "where it stood", |line| line.contains("it stands at: "));
-    cluster.logs("s1", "who ended it", |line| line.contains("The watchdog ends the process"));
+    cluster.logs("s1", "where it stood", |line| line.contains("it is stuck at: "));
+    cluster.logs("s1", "who ended it", |line| {
+        line.contains("The watchdog is terminating the process")
+    });
     cluster.logs("s1", "its threads", |line| line.contains("tokio-rt-worker  t "));
 
     assert!(flow.finish().success(), "{}", flow.said());

@@ -400,11 +400,11 @@ async fn await_admission(address: SocketAddr, connection: &Connection) -> Result
 /// Why somebody is not taken for a server of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NotAMember {
-    #[error("a server must show a certificate of its cluster; this one showed none")]
+    #[error("a server must present a cluster certificate, but this one presented none")]
     NoCertificate,
-    #[error("the certificate names no server: {0}")]
+    #[error("the certificate does not identify a server: {0}")]
     NoIdentity(PkiError),
-    #[error("the certificate is of cluster {0}, this is another")]
+    #[error("the certificate belongs to a different cluster ({0})")]
     OtherCluster(chatty_core::id::ClusterId),
 }
 

@@ -31,7 +31,7 @@ pub struct RawFrame {
 pub enum FrameError {
     /// A length above what is allowed. Found before any memory was taken for it. Reading goes on if more is allowed
     /// after all (see [`FrameReader::allow`]).
-    #[error("a frame of {length} bytes announced, {max} are allowed; close the stream")]
+    #[error("a frame of {length} bytes exceeds the limit of {max}")]
     TooLong {
         /// What was announced.
         length: u32,
@@ -39,10 +39,10 @@ pub enum FrameError {
         max: usize,
     },
     /// A length of 0: not even a kind.
-    #[error("a frame without a kind; close the stream")]
+    #[error("received an empty frame")]
     Empty,
     /// The stream ended inside a frame.
-    #[error("the stream ended inside a frame; what came before is whole")]
+    #[error("the stream ended in the middle of a frame")]
     Truncated,
     /// The stream failed.
     #[error("reading a stream: {0}")]
@@ -127,7 +127,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 
 /// A body was too long for a frame; nothing was written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a frame of {length} bytes, {FRAME_BYTES_MAX} are allowed; send it in parts")]
+#[error("a frame of {length} bytes exceeds the limit of {FRAME_BYTES_MAX}; send it in parts")]
 pub struct FrameTooLong {
     /// Kind and body.
     pub length: usize,

@@ -42,13 +42,13 @@ pub enum LinkError {
     #[error("the link was lost: {0}")]
     Lost(#[from] ConnectionError),
     /// A stream of ours was stopped.
-    #[error("the other server takes no more on a stream: {0}")]
+    #[error("the other server stopped a stream: {0}")]
     Write(#[from] WriteError),
     /// A stream ended before its first byte.
     #[error("a stream without a class: {0}")]
     NoClass(ReadExactError),
     /// The first byte of a stream is no class.
-    #[error("a stream of unknown class {0}; is the other server of a newer version?")]
+    #[error("a stream of unknown class {0}; does the other server run a newer version?")]
     UnknownClass(u8),
     /// A second stream of a class.
     #[error("a second stream of class {0:?}")]

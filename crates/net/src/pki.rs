@@ -33,19 +33,21 @@ const BACKDATE: Duration = Duration::from_hours(1);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PkiError {
     /// No certificate in the text.
-    #[error("this is not a certificate in PEM form; pass the file as chatty wrote it")]
+    #[error("this is not a PEM certificate; use the file exactly as chatty wrote it")]
     NotACertificate,
     /// No `chatty://` name, or one of another form.
-    #[error("the certificate is not one of a chatty {expected}; was another file passed?")]
+    #[error("this is not a chatty {expected} certificate; is it the right file?")]
     NotOfChatty {
         /// What it should have been: `authority` or `server`.
         expected: &'static str,
     },
     /// The certificate belongs to another key.
-    #[error("the key does not belong to the certificate; pass the two files made together")]
+    #[error("the key does not match the certificate; use the two files that were created together")]
     KeyMismatch,
     /// The identity names another cluster than the authority's.
-    #[error("the authority is of cluster {authority} and cannot vouch for cluster {asked}")]
+    #[error(
+        "the authority belongs to cluster {authority} and cannot issue certificates for cluster {asked}"
+    )]
     OtherCluster {
         /// Of the authority.
         authority: ClusterId,

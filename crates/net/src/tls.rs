@@ -47,12 +47,12 @@ pub enum CredentialsError {
     #[error(transparent)]
     Pki(#[from] PkiError),
     /// The private key is not PEM, or of a kind that is not known.
-    #[error("the private key cannot be read; pass the file as chatty wrote it")]
+    #[error("the private key cannot be read; use the file exactly as chatty wrote it")]
     UnreadableKey,
     /// The certificate is of one cluster, the authority of another.
     #[error(
-        "the certificate is of cluster {certificate}, the authority of {authority}; \
-         pass the authority of the same cluster"
+        "the certificate belongs to cluster {certificate}, but the authority to {authority}; use the authority \
+         of the same cluster"
     )]
     OtherCluster {
         /// Of the server's certificate.
@@ -73,7 +73,7 @@ pub enum CredentialsError {
     #[error("the certificate is not valid yet; is this machine's clock right?")]
     NotYetValid,
     /// The certificate belongs to another key.
-    #[error("the key does not belong to the certificate; pass the two files made together")]
+    #[error("the key does not match the certificate; use the two files that were created together")]
     KeyMismatch,
     /// The TLS library refuses them for another reason.
     #[error("TLS: {0}")]

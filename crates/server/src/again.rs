@@ -25,17 +25,17 @@ pub(crate) fn start(damage: String) -> RunError {
     if count > MOST {
         return RunError::Failed(format!(
             "the database was damaged {count} times within {} minutes (now: {damage}); the disk is \
-             failing: replace it, then let the others refill the server",
+             failing: replace it, and the server will fetch its data from the others",
             WINDOW.as_secs() / 60
         ));
     }
-    tracing::warn!("starting again, to cut the damage out");
+    tracing::warn!("restarting to repair the database");
     logging::flush();
     let error = Command::new(program(std::env::current_exe()))
         .args(std::env::args_os().skip(1))
         .env(COUNT, format!("{count} {now}"))
         .exec();
-    tracing::error!("this program cannot be started again: {error}");
+    tracing::error!("cannot restart: {error}");
     RunError::Damaged(damage)
 }
 

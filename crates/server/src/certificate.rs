@@ -103,7 +103,7 @@ impl Renewer {
         let this = self.clone();
         // It reads files.
         let done = tokio::task::spawn_blocking(move || this.reload()).await;
-        done.unwrap_or_else(|panic| Err(format!("a fault in the program: {panic}")))
+        done.unwrap_or_else(|panic| Err(format!("internal error: {panic}")))
     }
 
     fn reload(&self) -> Result<String, String> {
@@ -121,11 +121,11 @@ impl Renewer {
         let files = Files::of(&proof);
         let mut state = self.state();
         if state.shown == files {
-            return Ok(format!("nothing new: {}", left_in_words(state.validity)));
+            return Ok(format!("certificate unchanged: {}", left_in_words(state.validity)));
         }
         if let Err(error) = self.endpoint.reload(&proof.credentials, &proof.authority_pem) {
             let file = self.config.certificate.display();
-            return Err(format!("{file}: {error}; the server goes on with the certificate it has"));
+            return Err(format!("{file}: {error}; the server keeps its current certificate"));
         }
         self.page.show_cluster(&proof);
         state.shown = files;
@@ -133,7 +133,7 @@ impl Renewer {
         state.to_redial = self.bells.iter().map(|(slot, _)| slot.clone()).collect();
         drop(state);
         self.doors.tell(certificate(proof.validity));
-        let what = format!("a new certificate is shown: {}", left_in_words(proof.validity));
+        let what = format!("loaded a new certificate: {}", left_in_words(proof.validity));
         tracing::info!("{what}");
         Ok(what)
     }
@@ -181,7 +181,7 @@ fn certificate(validity: Validity) -> Event {
 fn left_in_words(validity: Validity) -> String {
     let left = validity.left(SystemTime::now()).as_secs();
     match left {
-        0 => "which has expired".into(),
+        0 => "expired".into(),
         1..172_800 => format!("valid for {} more minutes", left / 60),
         _ => format!("valid for {} more days", left / 86_400),
     }
@@ -218,12 +218,14 @@ impl Alert {
     }
 
     fn tell_of_page(self, left: Duration) {
-        let renew = "see why nothing has renewed it; the server takes a new one by itself";
+        let renew = "check why it was not renewed; the server loads a new one automatically";
         if self == Self::Over {
-            tracing::error!("browsers do not open the page: its certificate has expired; {renew}");
+            tracing::error!(
+                "browsers cannot open the web app: its certificate has expired; {renew}"
+            );
         } else {
             let days = left.as_secs() / 86_400;
-            tracing::warn!(days, "the page's certificate ends in {days} days; {renew}");
+            tracing::warn!(days, "the web app's certificate expires in {days} days; {renew}");
         }
     }
 
@@ -231,15 +233,15 @@ impl Alert {
         let days = left.as_secs() / 86_400;
         let renew = format!("renew it with: chatty-server renew --dir DIR {name}");
         match self {
-            Self::Soon => tracing::warn!(days, "the certificate ends in {days} days; {renew}"),
-            Self::Now => tracing::error!(days, "the certificate ends in {days} days; {renew}"),
+            Self::Soon => tracing::warn!(days, "the certificate expires in {days} days; {renew}"),
+            Self::Now => tracing::error!(days, "the certificate expires in {days} days; {renew}"),
             Self::Over => tracing::error!(
-                "the certificate has expired, by this machine's clock: mend the clock if it is \
-                 wrong. Programs and other servers can't connect any more; browsers work for as long \
+                "the certificate has expired according to this machine's clock: correct the clock if it is \
+                 wrong. Native clients and other servers can't connect any more; browsers work for as long \
                  as the links to the other servers last; {renew}"
             ),
             Self::Early => tracing::error!(
-                "the certificate was made in the future, by this machine's clock: mend the clock"
+                "the certificate is not valid yet according to this machine's clock: correct the clock"
             ),
         }
     }

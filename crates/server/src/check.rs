@@ -34,7 +34,7 @@ pub enum CheckError {
     #[error(transparent)]
     DataDir(#[from] DataDirError),
     /// The async runtime.
-    #[error("the system refuses threads or timers: {0}")]
+    #[error("cannot create threads or timers: {0}")]
     Runtime(std::io::Error),
 }
 
@@ -89,7 +89,7 @@ pub fn page(config: &Config) -> Vec<String> {
     let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
     let taken = |address: &SocketAddr| {
         let error = web::bind(*address, &config.web.listen).err().filter(|_| !is_running)?;
-        Some(format!("nobody finds it at {address} (TCP): {error}"))
+        Some(format!("cannot listen on {address} (TCP): {error}"))
     };
     let lost = config.web.listen.iter().filter_map(taken);
     lost.chain(web::distrust(&config.web)).chain(shut_out(config)).collect()
@@ -98,8 +98,8 @@ pub fn page(config: &Config) -> Vec<String> {
 /// Whom the page turns away. A page that the whole world can open has no guests unless the configuration says so.
 fn shut_out(config: &Config) -> Option<String> {
     let is_shut = !config.web.listen.is_empty() && config.web.guests == Guests::Refused;
-    let why = "only people with an account or an invitation come in; guests = \"yes\" in [web] lets in \
-               everybody";
+    let why = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
+     anyone join";
     is_shut.then(|| why.to_owned())
 }
 
@@ -113,8 +113,8 @@ fn check_address(config: &Config) -> Result<(), ConfigError> {
             line: None,
             key: "listen".to_owned(),
             what: format!(
-                "nobody reaches this server: by the list it is at {found}, and {listen} is of another \
-                 family; use \"[::]:{}\" for IPv4 and IPv6",
+                "this server is unreachable: [[servers]] lists it at {found}, but {listen} is in a different \
+                 address family; use \"[::]:{}\" for IPv4 and IPv6",
                 listen.port()
             ),
         }),

@@ -17,10 +17,10 @@ use crate::say::{say, tell};
 use crate::wall::unix_ms;
 use crate::{again, backup, check, config, control, logging, reset_clock, up};
 
-/// Set up, run and look after the servers of chatty.
+/// Set up, run and manage chatty servers.
 ///
-/// Exit codes: 0 done; 1 failed, standard error says why; 2 called wrongly; 3 ended by the watchdog, because
-/// the server hung.
+/// Exit codes: 0 success; 1 failure, with the reason on standard error; 2 usage error; 3 terminated by the watchdog
+/// because the server hung.
 #[derive(Debug, Parser)]
 #[command(name = "chatty-server", version)]
 struct Cli {
@@ -30,44 +30,45 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a whole cluster on this machine: make it on first use, start what is not running, wait until
-    /// all servers are linked, and tell how to talk.
+    /// Run a cluster on this machine: create it on first use, start any stopped servers, and wait until all are
+    /// linked.
     ///
-    /// The servers keep running when the terminal is closed. `down` stops them, `chatty status` shows them.
+    /// The servers keep running after the terminal is closed. Stop them with `down`, and check them with `chatty
+    /// status`.
     Up {
-        /// The cluster's folder [default: .chatty if a cluster is there, else ~/.local/share/chatty].
+        /// The cluster's folder [default: .chatty if it contains a cluster, otherwise ~/.local/share/chatty].
         #[arg(long)]
         dir: Option<PathBuf>,
-        /// How many servers; fixed on first use [default: 3].
+        /// Number of servers; fixed on first use [default: 3].
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
         servers: Option<u16>,
-        /// The port of the first one, the others follow; fixed on first use [default: 7400].
+        /// Port of the first server; the others use the following ports. Fixed on first use [default: 7400].
         #[arg(long, value_name = "BASE", value_parser = clap::value_parser!(u16).range(1..))]
         port: Option<u16>,
-        /// Whether people may join without an invitation, with programs and in the web app; applies on first use
+        /// Whether people can join without an invitation, in native clients and the web app; applies on first use
         /// [default: yes].
         #[arg(long, value_name = "yes|no", value_parser = guests)]
         guests: Option<Guests>,
-        /// Start only these servers of a cluster that is there, such as s1, and wait only until they answer.
+        /// Start only these servers of an existing cluster, such as s1, and wait only until they respond.
         #[arg(conflicts_with_all = ["servers", "port", "guests"])]
         names: Vec<String>,
     },
-    /// Stop the servers that `up` started. The messages stay.
+    /// Stop the servers that `up` started. Their data is kept.
     Down {
         /// The cluster's folder [default: as for `up`].
         #[arg(long)]
         dir: Option<PathBuf>,
     },
-    /// Make a cluster: its authority, keys, certificates and every server's configuration.
+    /// Create a cluster: its certificate authority, keys, certificates and each server's configuration.
     ///
-    /// A second call repairs what is missing, renews certificates that end within 30 days, and
-    /// changes nothing else. It replaces a missing private key only if that server's data is here, and says so.
+    /// Running it again recreates missing files, renews certificates that expire within 30 days, and changes
+    /// nothing else. It replaces a missing private key only if that server's data is here, and reports it.
     Init(Init),
-    /// Give a server whose data is gone a new identity: the others then refuse its old disk for good.
+    /// Give a server that lost its data a new identity. The others then permanently reject the old one.
     ///
-    /// Copy its server.pem and server.key to it, and start it with an empty data folder. The former pair stays
-    /// in DIR/servers/NAME as server.N.pem and server.N.key, where N is 0 for the first. Only that pair opens
-    /// the data that the server had: to take the reissue back, copy it over the new one, in DIR and on the server.
+    /// Copy the new server.pem and server.key to the server, and start it with an empty data folder. The previous
+    /// pair is kept in DIR/servers/NAME as server.N.pem and server.N.key, where N is 0 for the first. Only that
+    /// pair opens the old data: to undo a reissue, copy it over the new pair, both in DIR and on the server.
     Reissue {
         /// The cluster's folder.
         #[arg(long)]
@@ -75,9 +76,9 @@ enum Command {
         /// The server's name, such as s1.
         name: String,
     },
-    /// Issue new certificates for the servers, which keep their identity and their keys.
+    /// Renew the servers' certificates, keeping their identities and keys.
     ///
-    /// Copy each new DIR/servers/NAME/server.pem to its server, which takes it by itself.
+    /// Copy each new DIR/servers/NAME/server.pem to its server, which loads it automatically.
     Renew {
         /// The cluster's folder.
         #[arg(long)]
@@ -88,31 +89,30 @@ enum Command {
         /// The servers' names, such as s1 [default: all].
         names: Vec<String>,
     },
-    /// Have a running server read its certificate and its log level again. SIGHUP does the same.
+    /// Reload the certificates and log level of a running server. SIGHUP does the same.
     Reload {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
     },
-    /// Stop a running server so that nobody notices: send its clients to the others, and wait until these have
-    /// all of its data on disk.
+    /// Stop a server gracefully: move its clients to other servers and wait until those have stored all its data.
     ///
-    /// It waits for most of the voters (the first seven servers) and for every server that is linked. If the
-    /// time is over before that, or you interrupt it, the server goes on as before.
+    /// It waits for a majority of the voters (the first seven servers) and for every linked server. If it times out
+    /// or you interrupt it, the server keeps running.
     Drain {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
-        /// For how many seconds to wait at most.
+        /// Maximum time to wait, in seconds.
         #[arg(long, default_value_t = 60, value_name = "SECONDS")]
         limit: u32,
-        /// When the time is over, stop the server all the same.
+        /// Stop the server even if the drain times out.
         #[arg(long)]
         force: bool,
     },
-    /// Write all data of a server, running or not, to a file or to standard output.
+    /// Back up a running or stopped server to a file or to standard output.
     Backup {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
         /// The file to write, or - for standard output. An existing file is replaced only by a complete backup.
@@ -120,7 +120,7 @@ enum Command {
         #[arg(long)]
         out: PathBuf,
     },
-    /// Fill the empty data folder of a new server from a backup.
+    /// Restore a backup into the empty data folder of a new server.
     Restore {
         /// The file that `backup` wrote.
         #[arg(long)]
@@ -128,8 +128,8 @@ enum Command {
         /// The new server's configuration file.
         #[arg(long)]
         config: PathBuf,
-        /// The cluster's folder, if it is on this machine: gives the server its new identity first, as `reissue`
-        /// does.
+        /// The cluster's folder, if it is on this machine. The server then gets a new identity first, as with
+        /// `reissue`.
         #[arg(long)]
         dir: Option<PathBuf>,
     },
@@ -139,41 +139,41 @@ enum Command {
     /// again: a server that is left out passes the wrong time back to the others. Messages keep their timestamps, so
     /// new ones appear above those that are dated in the future.
     ResetClock {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
     },
-    /// Tell whether a server would start with this configuration, and whether browsers trust its page.
+    /// Check that a server would start with this configuration, and that browsers would trust its web app.
     ///
-    /// Changes nothing, and the server may be running.
+    /// This changes nothing, and works while the server is running.
     Check {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
     },
-    /// Run a server until SIGTERM or SIGINT; a second one ends it at once.
+    /// Run a server until SIGTERM or SIGINT; a second signal exits immediately.
     ///
-    /// If this machine does not have the server's address (`listen`) yet, it waits. On SIGHUP it reads its
-    /// certificate and its log level again.
+    /// If this machine does not have the `listen` address yet, the server waits for it. SIGHUP reloads the
+    /// certificates and the log level.
     Run {
-        /// Its configuration file.
+        /// The server's configuration file.
         #[arg(long)]
         config: PathBuf,
     },
-    /// Print a link to a page that shows the cluster at work: servers, links, clients. Good for an hour.
+    /// Print a link to the live dashboard of servers, links and clients. It is valid for an hour.
     Live {
         /// The configuration file of a running server.
         #[arg(long)]
         config: PathBuf,
     },
-    /// Print a link that makes whoever opens it first the owner of the cluster. Good once, and for a day.
+    /// Print a link that makes whoever opens it first the owner of the cluster. It works once, for a day.
     ///
-    /// A server has to run on this machine.
+    /// A server must be running on this machine.
     Owner {
         /// The cluster's folder [default: as for `up`].
         #[arg(long)]
         dir: Option<PathBuf>,
-        /// Where the cluster's folder is not: the configuration file of a running server.
+        /// The configuration file of a running server, if the cluster's folder is on another machine.
         #[arg(long, conflicts_with = "dir")]
         config: Option<PathBuf>,
     },
@@ -190,7 +190,7 @@ enum Command {
         #[arg(long, conflicts_with = "dir")]
         config: Option<PathBuf>,
     },
-    /// Print the cluster's URL, by which clients on other machines find it.
+    /// Print the cluster's URL, which clients on other machines use to connect.
     Url {
         /// The cluster's folder.
         #[arg(long)]
@@ -203,13 +203,13 @@ struct Init {
     /// The cluster's folder; it may exist and hold other files.
     #[arg(long)]
     dir: PathBuf,
-    /// How many servers, all on this machine [default: 3].
+    /// Number of servers, all on this machine [default: 3].
     #[arg(long, value_name = "N", conflicts_with = "server")]
     servers: Option<u16>,
-    /// UDP port of the first of them, on 127.0.0.1; the others follow [default: 7400].
+    /// UDP port of the first server, on 127.0.0.1; the others use the following ports [default: 7400].
     #[arg(long, value_name = "PORT", conflicts_with = "server")]
     base_port: Option<u16>,
-    /// A server's name, and the address at which clients and the other servers find it; once for each server.
+    /// A server's name and the address at which clients and other servers reach it. Repeat for each server.
     #[arg(long, value_name = "NAME=HOST:PORT", value_parser = named)]
     server: Vec<(String, String)>,
 }
@@ -217,10 +217,10 @@ struct Init {
 /// For how long a certificate is issued.
 #[derive(Debug, Args)]
 struct Validity {
-    /// For how many days the certificates are valid [default: 90].
+    /// Validity of the certificates in days [default: 90].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=3650))]
     valid_days: Option<u32>,
-    /// For how many seconds they are valid: to try out what happens at the end.
+    /// Validity in seconds, for testing what happens when a certificate expires.
     #[arg(long, value_name = "N", conflicts_with = "valid_days")]
     valid_seconds: Option<u32>,
 }
@@ -322,7 +322,7 @@ fn check(config: &Path) -> Done {
     let left = proof.validity.left(std::time::SystemTime::now()).as_secs() / 86_400;
     say(format!("{}: good; its certificate is valid for {left} more days", config.name))?;
     for trouble in check::page(&config) {
-        say(format!("{}: its page: {trouble}", config.name))?;
+        say(format!("{}: web app: {trouble}", config.name))?;
     }
     Ok(())
 }
@@ -346,7 +346,7 @@ fn live(config: &Path) -> Done {
 
 fn owner(dir: Option<&Path>, config: Option<PathBuf>) -> Done {
     say(ask_any(dir, config, |config| control::owner_link(config, |line| tell(line)))?)?;
-    tell("It is good once, and for a day: type `chatty own`, and paste it.");
+    tell("It works once, for a day: run `chatty own` and paste it.");
     Ok(())
 }
 
@@ -435,8 +435,8 @@ fn restore(config: &Path, from: &Path, dir: Option<&Path>) -> Done {
     let config = config::load(config)?;
     let Summary { source, events, logs, .. } = backup::restore(&config, from, dir)?;
     Ok(say(format!(
-        "{}: restored {events} events of {logs} logs from a backup of {}; start it: it fetches the \
-         rest from the others",
+        "{}: restored {events} events of {logs} logs from a backup of {}; start it, and it will fetch the rest \
+         from the other servers",
         config.name, source.slot
     ))?)
 }

@@ -356,7 +356,7 @@ fn feeds(top: &mut Section<'_>) -> Result<Feeds, ConfigError> {
         _ => None,
     };
     feeds.ok_or_else(|| {
-        at.wrong(format!("{} does not fit; use \"all\" or a number from 1 to 255", shown(&value)))
+        at.wrong(format!("{} is not valid; use \"all\" or a number from 1 to 255", shown(&value)))
     })
 }
 
@@ -371,7 +371,11 @@ fn log(top: &mut Section<'_>) -> Result<LogConfig, ConfigError> {
         Some((text, at)) => match text.to_lowercase().as_str() {
             "human" => LogFormat::Human,
             "json" => LogFormat::Json,
-            _ => return Err(at.wrong(format!("{text:?} is no format; use \"human\" or \"json\""))),
+            _ => {
+                return Err(
+                    at.wrong(format!("{text:?} is not a log format; use \"human\" or \"json\""))
+                );
+            }
         },
     };
     Ok(LogConfig { level, format })
@@ -431,14 +435,18 @@ pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, WrongServers
         let name = match Slot::new(name.as_str()) {
             Ok(name) => name,
             Err(name) => {
-                return wrong(format!("{name:?} is no name; use 1 to 32 of a-z, 0-9 and '-'"));
+                return wrong(format!(
+                    "{name:?} is not a valid name; use 1 to 32 of a-z, 0-9 and '-'"
+                ));
             }
         };
         if !is_address(addr) {
             return wrong(format!("the addr {addr:?} of {name} is not host:port"));
         }
         if servers.iter().any(|other| other.name == name || other.addr == *addr) {
-            return wrong(format!("{name} at {addr} has its name or its address from another one"));
+            return wrong(format!(
+                "{name} at {addr} has the same name or address as another server"
+            ));
         }
         servers.push(ServerAddr { name, addr: addr.clone() });
     }

@@ -50,7 +50,7 @@ pub enum ProofError {
     },
     /// The certificate is of another slot.
     #[error(
-        "{}: the certificate is of server {of}, the configuration of {name}; copy both from the same \
+        "{}: the certificate belongs to server {of}, but the configuration to {name}; copy both from the same \
          folder of the cluster", file.display()
     )]
     OtherSlot {
@@ -69,7 +69,7 @@ pub enum ProofError {
     },
     /// The token key is of another cluster.
     #[error(
-        "{}: the token key is of cluster {of}, the certificate of {cluster}; copy it from another \
+        "{}: the token key belongs to cluster {of}, but the certificate to {cluster}; copy it from another \
          server of this cluster",
         file.display()
     )]

@@ -29,9 +29,9 @@ pub enum DataDirError {
     },
     /// It holds the data of another disk.
     #[error(
-        "{}: the data is of server {held}, the certificate of {}; bring the former certificate and its key back \
+        "{}: the data belongs to server {held}, but the certificate to {}; restore the previous certificate and key \
          (`reissue` keeps them in the cluster's folder, as servers/{}/server.N.pem and server.N.key, where N \
-         is 0 for the first), or empty the folder and let the others refill it",
+         is 0 for the first), or empty the folder and let the server fetch its data from the others",
         dir.display(), certificate.server, certificate.slot
     )]
     OtherServer {
@@ -44,8 +44,8 @@ pub enum DataDirError {
     },
     /// It holds the data of another cluster.
     #[error(
-        "{}: the data is of cluster {held}, the certificate of {certificate}; bring that cluster's \
-         certificate back, or name another folder in `data`", dir.display()
+        "{}: the data belongs to cluster {held}, but the certificate to {certificate}; restore that cluster's \
+         certificate, or set `data` to another folder", dir.display()
     )]
     OtherCluster {
         /// Which folder.
@@ -252,7 +252,7 @@ mod tests {
         let told = check(folder.path(), &new).unwrap_err().to_string();
 
         let kept = "as servers/s2/server.N.pem and server.N.key, where N is 0 for the first";
-        let both = format!("of server {}, the certificate of {};", former.server, new.server);
+        let both = format!("to server {}, but the certificate to {};", former.server, new.server);
         assert!(told.contains(kept) && told.contains(&both), "{told}");
     }
 }

@@ -54,7 +54,7 @@ pub fn told(path: &Path, error: io::Error) -> io::Error {
         Some((path, owner)) if owner != me => {
             let (path, owner, me) = (path.display(), name(owner), name(me));
             let why = format!(
-                "{error}; {path} belongs to {owner}: give it to {me} (chown), or do this as {owner}"
+                "{error}; {path} belongs to {owner}: change its owner to {me} (chown), or run this as {owner}"
             );
             io::Error::new(io::ErrorKind::PermissionDenied, why)
         }
@@ -114,7 +114,7 @@ mod tests {
 
         let error = as_owner_of(folder.path(), || fs::read(&file).map_err(|e| told(&file, e)));
 
-        let why = format!("{} belongs to root: give it to ", file.display());
+        let why = format!("{} belongs to root: change its owner to ", file.display());
         assert!(error.unwrap_err().to_string().contains(&why), "{why}");
     }
 }

@@ -45,7 +45,7 @@ impl FileError {
 /// # Errors
 /// This user may not look.
 pub fn is_there(path: &Path) -> Result<bool, FileError> {
-    path.try_exists().map_err(FileError::new(path, "looking for it"))
+    path.try_exists().map_err(FileError::new(path, "accessing"))
 }
 
 /// The text in a file, in UTF-8 or, with its mark, UTF-16; a mark is no part of it.
@@ -111,7 +111,7 @@ pub fn make_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     let made = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
     // A power cut would take them away with all that is in them.
     let made = made.and_then(|()| new.into_iter().try_for_each(sync_name));
-    made.map_err(FileError::new(path, "making the folder"))
+    made.map_err(FileError::new(path, "creating the folder"))
 }
 
 /// Follows symbolic links to the file that a write to `path` should replace. That file need not exist.

@@ -56,7 +56,7 @@ impl Passwords {
             Ok(()) => return,
             Err(TrySendError::Full((_, token, _))) => (token, PasswordDone::Busy),
             Err(TrySendError::Disconnected((_, token, _))) => {
-                (token, PasswordDone::Failed("the thread for passwords ended".into()))
+                (token, PasswordDone::Failed("the password hashing thread exited".into()))
             }
         };
         tell(&self.doors, token, done);

@@ -2,7 +2,7 @@
 
 /// The system gave no random numbers.
 #[derive(Debug, thiserror::Error)]
-#[error("the system gives no random numbers: {0}")]
+#[error("cannot get random numbers from the system: {0}")]
 pub struct NoRandomness(getrandom::Error);
 
 fn bytes<const N: usize>() -> Result<[u8; N], NoRandomness> {

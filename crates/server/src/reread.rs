@@ -11,11 +11,11 @@ pub(crate) async fn reread(renewer: &Renewer) -> Result<String, String> {
     let running = renewer.config();
     // It reads a file.
     let read = tokio::task::spawn_blocking(move || log_level(&running)).await;
-    let level = read.unwrap_or_else(|panic| Err(format!("a fault in the program: {panic}")));
+    let level = read.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));
     match (certificate, level) {
         (Ok(certificate), Ok(level)) => Ok(format!("{certificate}{level}")),
         (Err(why), Ok(_)) => Err(why),
-        (Ok(_), Err(why)) => Err(format!("{why}; the log goes on as it was")),
+        (Ok(_), Err(why)) => Err(format!("{why}; the log level is unchanged")),
         (Err(why), Err(other)) => Err(format!("{why}; {other}")),
     }
 }
@@ -24,10 +24,10 @@ fn log_level(running: &Config) -> Result<String, String> {
     let new = config::load(&running.file).map_err(|error| error.to_string())?;
     let mut told = String::new();
     if logging::set_level(&new.log.level) {
-        told = format!("; the log has level {} from now on", new.log.level);
+        told = format!("; the log level is now {}", new.log.level);
     }
     if differs_beyond_the_level(running, &new) {
-        told.push_str("; what else is new in server.toml counts from the next start");
+        told.push_str("; other changes to server.toml take effect after a restart");
     }
     Ok(told)
 }

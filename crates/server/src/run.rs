@@ -62,7 +62,7 @@ pub enum RunError {
         source: StoreError,
     },
     /// The operator's socket.
-    #[error("{}: the socket for the operator's commands cannot be made: {source}", data.display())]
+    #[error("{}: cannot create the control socket: {source}", data.display())]
     Control {
         /// The data folder.
         data: std::path::PathBuf,
@@ -73,13 +73,13 @@ pub enum RunError {
     #[error(transparent)]
     Randomness(#[from] NoRandomness),
     /// The system refuses threads or timers.
-    #[error("the system refuses threads or timers: {0}")]
+    #[error("cannot create threads or timers: {0}")]
     System(#[from] io::Error),
     /// It could not go on.
     #[error("stopped: {0}")]
     Failed(String),
     /// The database is damaged, and that is noted: the next start cuts the damage out.
-    #[error("the database is damaged ({0}); start the server again, it will mend it")]
+    #[error("the database is damaged ({0}); restart the server to repair it")]
     Damaged(String),
 }
 
@@ -130,8 +130,7 @@ async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
             })) => {
                 if !told {
                     tracing::warn!(
-                        "this machine does not have the address {} (`listen` in {}): waiting until it \
-                         has",
+                        "this machine does not have the address {} (`listen` in {}): waiting for it to appear",
                         address.ip(),
                         config.file.display()
                     );
@@ -249,7 +248,7 @@ impl Running {
     async fn finish(mut self) -> Result<(), RunError> {
         let ended = (&mut self.driver).await;
         self.sources.shutdown().await;
-        self.endpoint.close("the server stops");
+        self.endpoint.close("the server is stopping");
         // Whoever did not hear it in time finds out by itself.
         let _ = self.endpoint.wait_idle(GOODBYE).await;
         match ended {
@@ -264,10 +263,10 @@ impl Running {
             }
             Ok(Err(Ended::DamagedAtEnd(why))) => {
                 store::note_damage(&self.data.database(), &why)?;
-                tracing::warn!("stopped; the damage is cut out at the next start");
+                tracing::warn!("stopped; the database will be repaired at the next start");
                 Ok(())
             }
-            Err(panic) => Err(RunError::Failed(format!("a fault in the program: {panic}"))),
+            Err(panic) => Err(RunError::Failed(format!("internal error: {panic}"))),
         }
     }
 }

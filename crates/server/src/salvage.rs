@@ -29,13 +29,13 @@ pub(crate) async fn run(
     let salvaging = tokio::task::spawn_blocking(move || {
         for aside in store::unsettled(&folder) {
             match salvage(&aside, &reader, &doors) {
-                Ok(0) => tracing::info!("{}: all of it is in use", aside.display()),
+                Ok(0) => tracing::info!("{}: nothing left to recover", aside.display()),
                 Ok(events) => tracing::warn!(
-                    "{}: {events} events that no other server had are in use again",
+                    "{}: recovered {events} events that no other server had",
                     aside.display()
                 ),
                 Err(why) => tracing::error!(
-                    "{}: it may have what no server has, and is kept: {why}",
+                    "{}: kept, because it may hold events that no server has: {why}",
                     aside.display()
                 ),
             }
@@ -58,5 +58,5 @@ fn salvage(aside: &Path, reader: &FjallReader, doors: &Doors) -> Result<u64, Sto
         }
         said += missing;
     }
-    Err(StoreError::Io("not all of it is taken now; it is tried again at the next start".into()))
+    Err(StoreError::Io("some events could not be recovered yet; retrying at the next start".into()))
 }

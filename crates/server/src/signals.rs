@@ -59,7 +59,7 @@ impl Signals {
                 }
                 Some(_) => {
                     // What was acknowledged is on disk.
-                    tracing::warn!("asked to stop a second time: ending at once");
+                    tracing::warn!("asked to stop a second time: exiting immediately");
                     logging::flush();
                     std::process::exit(0);
                 }
@@ -79,8 +79,8 @@ impl Signals {
             // One that starts reads its files anyway.
             let Some(server) = signals.0.get() else { return };
             match reread(&server.renewer).await {
-                Ok(what) => tracing::info!("read again: {what}"),
-                Err(why) => tracing::error!("reading again: {why}"),
+                Ok(what) => tracing::info!("reloaded: {what}"),
+                Err(why) => tracing::error!("reload failed: {why}"),
             }
         });
     }

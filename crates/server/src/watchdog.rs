@@ -43,26 +43,26 @@ stages! {
     Waiting "waiting for an input",
     LinkUp "input: a link is up",
     LinkDown "input: a link is down",
-    Frame "input: a frame of another server",
+    Frame "input: a frame from another server",
     Hint "input: a hint that a server died",
-    Wrote "input: bytes left for a server",
+    Wrote "input: bytes were sent to a server",
     SessionUp "input: a client connected",
-    Request "input: a request of a client",
-    SessionDown "input: a client is gone",
-    Drained "input: bytes left for a client",
+    Request "input: a client request",
+    SessionDown "input: a client disconnected",
+    Drained "input: bytes were sent to a client",
     Persisted "input: a batch is on the disk",
     PersistFailed "input: the disk refused a batch",
-    Anew "input: what only a damaged disk had",
+    Anew "input: events recovered from a damaged database",
     ReadDone "input: a read is done",
     Operator "input: the operator's command",
     Timeout "the replica's timers",
-    Flush "the end of a tick: gathering what is to be sent and written",
+    Flush "end of a tick: collecting sends and writes",
     Send "output: a frame to other servers",
     Close "output: closing a connection",
-    Persist "output: a batch to the disk's thread",
-    Read "output: a question to the disk's threads",
+    Persist "output: a batch to the disk thread",
+    Read "output: a query to the disk threads",
     Deliver "output: an item to clients",
-    Log "output: a line of the log",
+    Log "output: a log line",
 }
 
 /// Where the loop is. Clones are the same.
@@ -189,8 +189,8 @@ pub fn end_process(words: String) {
 
 fn last_words(still: Duration, doing: &str) -> String {
     let mut words = format!(
-        "the loop has not turned for {:.1} s; it stands at: {doing}. The watchdog \
-         ends the process. Its threads (name, state, CPU ticks, where in the kernel):\n",
+        "the event loop has been stalled for {:.1} s; it is stuck at: {doing}. The watchdog is terminating the \
+         process. Threads (name, state, CPU ticks, kernel wait channel):\n",
         still.as_secs_f64()
     );
     let tasks = std::fs::read_dir("/proc/self/task");
@@ -271,7 +271,7 @@ mod tests {
 
         let words = ended.recv_timeout(s(20)).expect("it is noticed");
 
-        assert!(words.contains("it stands at: output: an item to clients"), "{words}");
+        assert!(words.contains("it is stuck at: output: an item to clients"), "{words}");
         assert!(words.contains("watchdog"), "the threads are named: {words}");
     }
 

@@ -28,6 +28,6 @@ fn a_process_whose_loop_stands_still_ends_itself_and_says_where_it_stood() {
         .expect("it runs again");
     let said = String::from_utf8_lossy(&ended.stderr);
     assert_eq!(ended.status.code(), Some(EXIT_CODE.into()), "{said}");
-    assert!(said.contains("it stands at: output: a batch to the disk's thread"), "{said}");
-    assert!(said.contains("The watchdog ends the process"), "{said}");
+    assert!(said.contains("it is stuck at: output: a batch to the disk thread"), "{said}");
+    assert!(said.contains("The watchdog is terminating the process"), "{said}");
 }

@@ -382,7 +382,7 @@ pub fn revive(
         Scene::Restore => {
             // It says so if all was there already.
             if let Err(why) = succeed(&mut restore_command(place))
-                && !why.contains("holds data (db)")
+                && !why.contains("is not empty (db)")
             {
                 return Err(why);
             }

@@ -135,7 +135,7 @@ enum Refused {
     Handshake(#[from] quinn::ConnectionError),
     #[error(transparent)]
     NotAMember(#[from] NotAMember),
-    #[error("it left before it was told that it is admitted: {0}")]
+    #[error("the peer disconnected before it was admitted: {0}")]
     Left(#[from] quinn::WriteError),
     #[error("the handshake took longer than {HANDSHAKE_LIMIT:?}")]
     Late,
@@ -149,30 +149,31 @@ impl Refused {
             Self::Handshake(ConnectionError::TransportError(error)) => {
                 if error.code == expired {
                     Some(
-                        "its certificate is out of time: renew it (chatty-server renew), unless a \
-                         clock is wrong",
+                        "its certificate has expired: check the clocks, then renew it (chatty-server renew)",
                     )
                 } else {
                     is_certificate(error.code).then_some(
-                        "its certificate is not of this cluster's authority: if it is a server of \
-                         this cluster, give it one (chatty-server reissue)",
+                        "its certificate was not issued by this cluster's authority: if it belongs to this \
+                         cluster, issue a new one (chatty-server reissue)",
                     )
                 }
             }
             Self::Handshake(ConnectionError::ConnectionClosed(close)) => {
                 if close.error_code == expired {
                     Some(
-                        "it says that our certificate is out of time: renew it (chatty-server \
-                         renew), unless a clock is wrong",
+                        "it reports that our certificate has expired: check the clocks, then renew it \
+                         (chatty-server renew)",
                     )
                 } else {
                     is_certificate(close.error_code).then_some(
-                        "it trusts another authority than the one of our certificate: is it of \
+                        "it does not trust the authority that issued our certificate: does it belong to \
                          another cluster?",
                     )
                 }
             }
-            Self::NotAMember(_) => Some("servers of this cluster show a certificate of it"),
+            Self::NotAMember(_) => {
+                Some("servers must present a certificate issued for this cluster")
+            }
             Self::Handshake(_) | Self::Left(_) | Self::Late => None,
         }
     }

@@ -94,7 +94,7 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
         let got = usable(told);
         if got < SOCKET_BUFFER_BYTES {
             tracing::warn!(
-                "the system gives the socket a buffer of {got} bytes, and bursts lose packets: sysctl -w \
+                "the socket buffer is limited to {got} bytes, so bursts will lose packets; raise it with: sysctl -w \
                  {limit}={SOCKET_BUFFER_BYTES}"
             );
         }

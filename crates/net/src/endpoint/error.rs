@@ -20,8 +20,7 @@ pub enum BindError {
     },
     /// It is no address of this machine, or not yet.
     #[error(
-        "this machine has no address {} now; compare it with what `ip address` shows (a server waits \
-         until it is there)",
+        "this machine has no address {}; check `ip address` (a starting server waits until the address appears)",
         address.ip()
     )]
     NotHere {
@@ -48,7 +47,7 @@ pub enum ReloadError {
     #[error("a client has no certificate")]
     NotAServer,
     /// It names another server.
-    #[error("the certificate is of server {certificate}, which is not this one")]
+    #[error("the certificate belongs to a different server ({certificate})")]
     OtherServer {
         /// Which.
         certificate: ServerId,
@@ -60,7 +59,7 @@ pub enum ReloadError {
 
 /// Connections that did not finish in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("{connections} connections are still not done")]
+#[error("{connections} connections are still open")]
 pub struct StillOpen {
     /// How many.
     pub connections: usize,
@@ -91,7 +90,7 @@ impl From<CloseCode> for VarInt {
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum DialError {
     /// The name means nothing here.
-    #[error("{name} cannot be looked up ({reason}); compare it with the address of the server")]
+    #[error("{name} cannot be resolved ({reason}); check the server's address")]
     Unresolved {
         /// With its port.
         name: String,
@@ -99,7 +98,7 @@ pub enum DialError {
         reason: String,
     },
     /// Nobody listens there.
-    #[error("nobody listens on {address}; is the server running?")]
+    #[error("nothing is listening on {address}; is the server running?")]
     Unreachable {
         /// Where.
         address: SocketAddr,
@@ -113,7 +112,7 @@ pub enum DialError {
         reason: String,
     },
     /// No answer.
-    #[error("no answer from {address} in {limit:?}; is UDP let through?")]
+    #[error("no answer from {address} in {limit:?}; is a firewall blocking UDP?")]
     TimedOut {
         /// Where.
         address: SocketAddr,
@@ -122,8 +121,8 @@ pub enum DialError {
     },
     /// It showed no certificate that we trust.
     #[error(
-        "{address} is not a server of this cluster ({reason}); compare the address, and the \
-         fingerprint or certificate of the authority, with those of the cluster"
+        "{address} is not a server of this cluster ({reason}); check the address and the authority's \
+         fingerprint or certificate"
     )]
     WrongCluster {
         /// Where.
@@ -133,8 +132,8 @@ pub enum DialError {
     },
     /// Its certificate has ended, by our clock.
     #[error(
-        "by this machine's clock the certificate of {address} has ended ({reason}): mend the clock \
-         if it is wrong, else renew the certificate there (chatty-server renew)"
+        "the certificate of {address} has expired according to this machine's clock ({reason}): check the \
+         clock, then renew the certificate on that server (chatty-server renew)"
     )]
     OutOfTime {
         /// Where.
@@ -144,8 +143,8 @@ pub enum DialError {
     },
     /// It does not trust our certificate.
     #[error(
-        "{address} does not take our certificate ({reason}); if it has expired, renew it \
-         (chatty-server renew), else have one issued by the authority of its cluster"
+        "{address} rejected our certificate ({reason}); if it has expired, renew it \
+         (chatty-server renew), otherwise get one from that cluster's authority"
     )]
     CertificateRefused {
         /// Where.
@@ -154,7 +153,7 @@ pub enum DialError {
         reason: String,
     },
     /// It has too much to do.
-    #[error("{address} takes no more connections now; try again later")]
+    #[error("{address} is not accepting more connections; try again later")]
     Busy {
         /// Where.
         address: SocketAddr,
@@ -170,7 +169,7 @@ pub enum DialError {
         reason: String,
     },
     /// It speaks something else.
-    #[error("{address} does not speak this version of chatty; upgrade the older side")]
+    #[error("{address} runs an incompatible version of chatty; upgrade the older side")]
     Unintelligible {
         /// Where.
         address: SocketAddr,

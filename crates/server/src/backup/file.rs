@@ -96,7 +96,7 @@ fn scan_records<R: Read>(
 ) -> Result<Summary, BackupError> {
     let (source, taken_ms, holders) = match from.next()? {
         Some(Record::Head { source, taken_ms, holders }) => (source, taken_ms, holders),
-        Some(_) => return Err(from.damaged("it does not begin with its head")),
+        Some(_) => return Err(from.damaged("the header is missing")),
         None => return Err(from.cut_off()),
     };
     let mut servers: BTreeSet<ServerId> = holders.iter().map(|(_, server, _)| *server).collect();
@@ -110,7 +110,7 @@ fn scan_records<R: Read>(
                 let walk = heads.entry(log).or_insert(Walk::START);
                 let mut entries = Vec::with_capacity(events.len());
                 if events.is_empty() || base != walk.next {
-                    return Err(from.damaged("a piece of a log is missing"));
+                    return Err(from.damaged("part of a log is missing"));
                 }
                 for event in events {
                     let Some(entry) = walk.follow(log, event) else {
@@ -122,23 +122,23 @@ fn scan_records<R: Read>(
                     entries.push(entry);
                 }
                 if walk.chain != chain {
-                    return Err(from.damaged("events do not fit their chain"));
+                    return Err(from.damaged("events do not match their hash chain"));
                 }
                 count += entries.len() as u64;
                 take(entries)?;
             }
             Some(Record::End { events, hash }) => {
                 if hash != before || events != count {
-                    return Err(from.damaged("it does not fit its hash"));
+                    return Err(from.damaged("checksum mismatch"));
                 }
                 if !from.is_at_end()? {
-                    return Err(from.damaged("something follows its end"));
+                    return Err(from.damaged("unexpected data after the end"));
                 }
                 let (logs, bytes) = (heads.len(), from.at);
                 return Ok(Summary { source, taken_ms, holders, servers, logs, events, bytes });
             }
             Some(Record::Failed(why)) => return Err(BackupError::Unfinished(why)),
-            Some(Record::Head { .. }) => return Err(from.damaged("it has two heads")),
+            Some(Record::Head { .. }) => return Err(from.damaged("duplicate header")),
             None => return Err(from.cut_off()),
         }
     }

@@ -100,13 +100,13 @@ pub enum BackupError {
         file: PathBuf,
     },
     /// It is something else.
-    #[error("{}: this is no backup of chatty", file.display())]
+    #[error("{}: this is not a chatty backup", file.display())]
     NotABackup {
         /// Which file.
         file: PathBuf,
     },
     /// The end is missing.
-    #[error("{}: the backup is cut off after {at} bytes; take another one", file.display())]
+    #[error("{}: the backup is truncated after {at} bytes; take another one", file.display())]
     CutOff {
         /// Which file.
         file: PathBuf,
@@ -128,7 +128,7 @@ pub enum BackupError {
     Unfinished(String),
     /// It is of another cluster.
     #[error(
-        "the backup is of cluster {backup}, the certificate of {certificate}; use a backup of this cluster"
+        "the backup belongs to cluster {backup}, but the certificate to {certificate}; use a backup of this cluster"
     )]
     OtherCluster {
         /// Of the backup.
@@ -138,8 +138,8 @@ pub enum BackupError {
     },
     /// The server is of another cluster than the folder that is to issue its identity.
     #[error(
-        "{}: this server is of cluster {of}, the folder {} of {cluster}; name the folder of the server's \
-         own cluster with --dir", file.display(), dir.display()
+        "{}: this server belongs to cluster {of}, but the folder {} to {cluster}; pass the folder of the \
+         server's own cluster with --dir", file.display(), dir.display()
     )]
     OtherFolder {
         /// The server's certificate.
@@ -153,8 +153,8 @@ pub enum BackupError {
     },
     /// The identity is not new.
     #[error(
-        "the certificate is of server {server}, which the others know with other data; get a new \
-         identity first: chatty-server reissue --dir DIR {slot} (or restore with --dir DIR)"
+        "the certificate belongs to server {server}, which the cluster already knows with different data; give \
+         it a new identity first: chatty-server reissue --dir DIR {slot} (or restore with --dir DIR)"
     )]
     NotNew {
         /// Which.
@@ -163,7 +163,7 @@ pub enum BackupError {
         slot: Slot,
     },
     /// The data folder is not empty.
-    #[error("{}: the data folder holds data ({what}); a backup is restored into an empty one", data.display())]
+    #[error("{}: the data folder is not empty ({what}); restore into an empty one", data.display())]
     NotEmpty {
         /// Which folder.
         data: PathBuf,
@@ -215,7 +215,7 @@ pub(crate) fn read(
 fn produce(reader: &impl Reader, source: Source, held: &Held, take: impl FnMut(Vec<u8>) -> bool) {
     let mut to = Sealed::new(take, if held.uses_changes { MAGIC_CHANGES } else { MAGIC });
     if let Err(why) = pieces(reader, source, held, &mut to) {
-        tracing::error!("a backup is not finished: {why}");
+        tracing::error!("backup failed: {why}");
         to.put(&Record::Failed(why));
     }
 }
@@ -241,7 +241,10 @@ fn pieces<T: FnMut(Vec<u8>) -> bool>(
                 _ => return Err(format!("event {base} of log {log} is missing")),
             };
             if !entries.iter().all(|entry| walk.pass(entry)) {
-                return Err(format!("event {} of log {log} does not fit its chain", walk.next));
+                return Err(format!(
+                    "event {} of log {log} does not match its hash chain",
+                    walk.next
+                ));
             }
             let events = entries.into_iter().map(|entry| entry.event).collect();
             if !to.put(&Record::Piece { log, base, events, chain: walk.chain }) {

@@ -156,6 +156,6 @@ mod tests {
         check_empty(data.path()).unwrap();
         fs::create_dir(data.path().join("db")).unwrap();
         let error = check_empty(data.path()).unwrap_err();
-        assert!(error.to_string().contains("holds data (db)"), "{error}");
+        assert!(error.to_string().contains("is not empty (db)"), "{error}");
     }
 }

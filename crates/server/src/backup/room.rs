@@ -39,7 +39,7 @@ impl Write for Sparing<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         if self.is_beside && !self.has_room() {
             let why = format!(
-                "this volume has only the {} MiB left that the server keeps free; name a file on another one",
+                "this volume is down to the {} MiB that the server keeps free; write the backup to another volume",
                 self.config.disk_reserve >> 20
             );
             return Err(io::Error::new(ErrorKind::StorageFull, why));

@@ -122,7 +122,7 @@ fn a_flipped_bit_or_a_missing_end_anywhere_is_refused() {
     let mut longer = whole.clone();
     longer.push(0);
     fs::write(&bad, &longer).unwrap();
-    assert!(verify(&bad).unwrap_err().to_string().contains("something follows its end"));
+    assert!(verify(&bad).unwrap_err().to_string().contains("unexpected data after the end"));
     fs::write(&bad, &whole).unwrap();
     verify(&bad).unwrap();
 }

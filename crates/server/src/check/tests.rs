@@ -78,7 +78,7 @@ fn a_key_of_another_certificate_is_told() {
     let (made, other) = (Made::new(), Made::new());
     copy(&other.server().key(), &made.server().key());
     let error = made.error();
-    assert!(error.contains("server.pem: the key does not belong to the certificate"), "{error}");
+    assert!(error.contains("server.pem: the key does not match the certificate"), "{error}");
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn a_certificate_of_another_cluster_is_told() {
     copy(&other.server().key(), &made.server().key());
     copy(&other.server().cert(), &made.server().cert());
     let error = made.error();
-    assert!(error.contains("server.pem: the certificate is of cluster"), "{error}");
+    assert!(error.contains("server.pem: the certificate belongs to cluster"), "{error}");
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn a_token_key_of_another_cluster_is_told() {
     let (made, other) = (Made::new(), Made::new());
     copy(&other.server().token_key(), &made.server().token_key());
     let error = made.error();
-    assert!(error.contains("token.key: the token key is of cluster"), "{error}");
+    assert!(error.contains("token.key: the token key belongs to cluster"), "{error}");
     // One that an older version wrote says nothing of its cluster.
     let text = fs::read_to_string(other.server().token_key()).unwrap();
     fs::write(made.server().token_key(), text.lines().last().unwrap()).unwrap();
@@ -109,7 +109,10 @@ fn a_certificate_of_another_slot_is_told() {
     let text = fs::read_to_string(&config).unwrap().replace("name = \"s1\"", "name = \"s2\"");
     fs::write(&config, text).unwrap();
     let error = made.error();
-    assert!(error.contains("certificate is of server s1, the configuration of s2"), "{error}");
+    assert!(
+        error.contains("certificate belongs to server s1, but the configuration to s2"),
+        "{error}"
+    );
 }
 
 #[test]
@@ -142,7 +145,7 @@ fn an_address_that_this_machine_does_not_have_is_told() {
     let listen = format!("listen = \"127.0.0.1:{}\"", made.port);
     fs::write(&config, text.replace(&listen, "listen = \"192.0.2.1:7400\"")).unwrap();
     let error = made.error();
-    assert!(error.contains("this machine has no address 192.0.2.1 now"), "{error}");
+    assert!(error.contains("this machine has no address 192.0.2.1;"), "{error}");
 }
 
 #[test]
@@ -153,7 +156,7 @@ fn a_server_that_listens_where_nobody_looks_for_it_is_told() {
     let addr = format!("addr = \"127.0.0.1:{}\"", made.port);
     fs::write(&config, text.replace(&addr, "addr = \"[::1]:7400\"")).unwrap();
     let error = made.error();
-    assert!(error.contains("listen: nobody reaches this server"), "{error}");
+    assert!(error.contains("listen: this server is unreachable"), "{error}");
 }
 
 #[test]
@@ -181,7 +184,7 @@ fn data_of_another_disk_is_told() {
     made.identity();
     init::reissue(made.dir.path(), "s1").unwrap();
     let error = made.error();
-    assert!(error.contains("the data is of server"), "{error}");
+    assert!(error.contains("the data belongs to server"), "{error}");
 }
 
 #[test]
@@ -194,7 +197,7 @@ fn a_page_that_turns_guests_away_though_nobody_said_so_is_told() {
         fs::write(&file, text.replacen("\n[web]\n", &web, 1)).unwrap();
         page(&config::load(&file).unwrap()).pop()
     };
-    let why = "only people with an account or an invitation come in; guests = \"yes\" in [web] lets in \
-               everybody";
+    let why = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
+     anyone join";
     assert_eq!([told(""), told("guests = \"yes\"")], [Some(why.to_owned()), None]);
 }

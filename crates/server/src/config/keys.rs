@@ -70,7 +70,7 @@ impl<'a> Section<'a> {
                 Self { source, name, line: at.line, table }.only(keys)
             }
             Some((at, other)) => {
-                Err(at.wrong(format!("{} stands where a section begins: [{name}]", shown(&other))))
+                Err(at.wrong(format!("{} is not a section; expected [{name}]", shown(&other))))
             }
         }
     }
@@ -87,16 +87,15 @@ impl<'a> Section<'a> {
         let DeValue::Array(list) = value else {
             return Err(at.wrong(format!("write each of them as a section: [[{name}]]")));
         };
-        let section = |value: toml::Spanned<DeValue<'a>>| {
-            let line = source.line(value.span().start);
-            match value.into_inner() {
-                DeValue::Table(table) => Self { source, name, line, table }.only(keys),
-                other => Err(at.wrong(format!(
-                    "{} stands where a section is wanted: [[{name}]]",
-                    shown(&other)
-                ))),
-            }
-        };
+        let section =
+            |value: toml::Spanned<DeValue<'a>>| {
+                let line = source.line(value.span().start);
+                match value.into_inner() {
+                    DeValue::Table(table) => Self { source, name, line, table }.only(keys),
+                    other => Err(at
+                        .wrong(format!("{} is not a section; expected [[{name}]]", shown(&other)))),
+                }
+            };
         list.into_iter().map(section).collect()
     }
 
@@ -137,7 +136,7 @@ impl<'a> Section<'a> {
             None => Ok(None),
             Some((at, DeValue::String(text))) => Ok(Some((text.into_owned(), at))),
             Some((at, other)) => Err(at.wrong(format!(
-                "{} is not a text; use one in quotes, as in {example:?}",
+                "{} is not a string; put it in quotes, as in {example:?}",
                 shown(&other)
             ))),
         }
@@ -152,7 +151,7 @@ impl<'a> Section<'a> {
         let Some((at, value)) = self.take(key) else { return Ok(None) };
         let no_text = |at: &Place<'_>, other: &DeValue<'_>| {
             at.wrong(format!(
-                "{} is not a text; use texts in quotes, as in [{example}]",
+                "{} is not a string; use quoted strings, as in [{example}]",
                 shown(other)
             ))
         };
@@ -188,11 +187,11 @@ impl<'a> Section<'a> {
         fits.ok_or_else(|| {
             let range = match size_of::<T>() {
                 4 => format!("from {least} to {}", u32::MAX),
-                _ => format!("from {least} on"),
+                _ => format!("of at least {least}"),
             };
             at.wrong(format!(
-                "{} does not fit; use a whole number {range}, without quotes, or leave the key out \
-                 for {usual}",
+                "{} is not valid; use a whole number {range}, without quotes, or remove the key to use the \
+                 default, {usual}",
                 shown(&value)
             ))
         })
@@ -218,8 +217,8 @@ impl<'a> Section<'a> {
         let wrong = unknown.min_by_key(|key| key.span().start).map(|key| {
             let (source, line) = (self.source, self.source.line(key.span().start));
             let what = match self.name {
-                "" => "there is no such key; outside of sections there are".to_owned(),
-                name => format!("there is no such key; [{name}] has"),
+                "" => "unknown key; the top-level keys are".to_owned(),
+                name => format!("unknown key; [{name}] has"),
             };
             Place { source, line, key: self.path(key.get_ref()) }
                 .wrong(format!("{what} {}", keys.join(", ")))

@@ -80,8 +80,8 @@ fn is_part(word: &str) -> bool {
 
 fn wrong(word: &str) -> String {
     format!(
-        "{word:?} is not understood; use \"error\", \"warn\", \"info\", \"debug\", \"trace\" or \
-         \"off\", and for a part of the program something such as \"info,chatty_server=debug\""
+        "{word:?} is not a log level; use \"error\", \"warn\", \"info\", \"debug\", \"trace\" or \
+         \"off\", optionally with levels for modules, as in \"info,chatty_server=debug\""
     )
 }
 

@@ -8,9 +8,9 @@ const BLANKS: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{200b}', '\u{fef
 pub(super) fn told(line: &str) -> Option<&'static str> {
     let code = code(line);
     if code.contains(QUOTES) {
-        Some("these quotes come from a word processor or a mail; type plain ones: \"")
+        Some("these are typographic quotes, probably pasted from a document; type plain ones: \"")
     } else if code.contains(BLANKS) {
-        Some("a blank here is another character, as on web pages; type the line anew")
+        Some("this line contains a non-breaking or invisible space; retype the line")
     } else {
         None
     }
@@ -46,9 +46,9 @@ mod tests {
             ("name = “s1”", "type plain ones: \""),
             ("name = \"s1”", "type plain ones: \""),
             ("listen = „[::]:7400“", "type plain ones: \""),
-            ("name =\u{a0}\"s1\"", "type the line anew"),
-            ("\u{a0}name = \"s1\"", "type the line anew"),
-            ("name = \"s1\"\u{a0}", "type the line anew"),
+            ("name =\u{a0}\"s1\"", "retype the line"),
+            ("\u{a0}name = \"s1\"", "retype the line"),
+            ("name = \"s1\"\u{a0}", "retype the line"),
         ];
         for (line, right) in lines {
             let error = parse(Path::new("f"), &format!("# a\n{line}\n")).unwrap_err().to_string();

@@ -45,113 +45,113 @@ pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) 
         (String::new(), "no")
     };
     format!(
-        r#"# A chatty server. Check a change with: chatty-server check --config FILE
-# Relative paths begin at the folder of this file. A key with a '#' before it shows its default.
+        r#"# Configuration of a chatty server. Check changes with: chatty-server check --config FILE
+# Relative paths are relative to this file's folder. Commented-out keys show their defaults.
 
-# Which of the servers below this one is.
+# This server's name in the [[servers]] list below.
 name = "{name}"
 
-# UDP address for everything: other servers and clients. "0.0.0.0:PORT" is all IPv4 addresses of this
-# machine, "[::]:PORT" those of IPv4 and IPv6.
+# UDP address for other servers and clients. "0.0.0.0:PORT" listens on all IPv4 addresses of this
+# machine, "[::]:PORT" on all IPv4 and IPv6 addresses.
 listen = "{listen}"
 
-# Where everything is kept. One process at a time. To back it up: chatty-server backup.
+# The data folder. Only one process can use it at a time. Back it up with: chatty-server backup
 data = "data"
 
-# This server's certificate and its key (secret), both from the cluster's authority.
+# This server's certificate and private key, both issued by the cluster's certificate authority.
 certificate = "server.pem"
 key = "server.key"
 
-# The certificate of the cluster's authority. Its key belongs on no server.
+# The certificate of the cluster's authority. Keep the authority's private key off the servers.
 authority = "authority.pem"
 
-# The key that session tokens are signed with: secret, the same on all servers.
+# The secret key that signs session tokens. It must be the same on all servers.
 token_key = "token.key"
 
-# How many links push each new message to this server: 1 costs the least traffic, 2 hides a stuck
-# link, "all" never tells a link to stop.
+# How many links push each new message to this server. 1 uses the least traffic, 2 hides a stalled
+# link, and "all" uses every link.
 # feeds = 2
 
-# Whether people without an account may come in with a program. With "no" they need an invitation
-# (`chatty invite`). For the page [web] has a line of its own.
+# Whether people without an account can join with a native client. With "no" they need an invitation
+# (`chatty invite`). The web app has its own setting in [web].
 # guests = "yes"
 
 [web]
-# TCP addresses of the page. On loopback it needs nothing else. Elsewhere browsers want a name and a
-# certificate that they trust (docs/page.md), for instance:
+# TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
+# host name and a certificate that they trust (docs/page.md), for example:
 #   listen = ["0.0.0.0:443"]
 #   address = "https://chat.example.org"
 #   certificate = "/etc/letsencrypt/live/chat.example.org/fullchain.pem"
 #   key = "/etc/letsencrypt/live/chat.example.org/privkey.pem"
-# Of the other servers' pages, each [[servers]] below may say so: page = "https://s2.example.org"
+# Set the other servers' web addresses in their [[servers]] entries: page = "https://s2.example.org"
 # listen = [{page}]
-# Addresses or networks ("172.18.0.0/16") of proxies in front of it, whose X-Forwarded-For is believed.
+# Addresses or networks ("172.18.0.0/16") of reverse proxies whose X-Forwarded-For header is trusted.
 # trusted_proxies = []
-# Whether people without an account may come in through the page. With "no" they need an invitation.
-# If nothing is said they may on loopback, and not elsewhere.
+# Whether people without an account can join in the web app. With "no" they need an invitation.
+# The default is "yes" on loopback and "no" anywhere else.
 # guests = "{page_guests}"
 
 [limits]
-# Clients attached at once.
+# Maximum number of connected clients.
 # sessions = {sessions}
-# Of those, from one address (of IPv6: from one network of 64 bits).
+# Maximum number of clients from one IP address (for IPv6, one /64 network).
 # address_sessions = {ADDRESS_SESSIONS}
-# How many events of other servers may be missing here. Beyond, clients are sent to another server.
+# How many events this server can lag behind the others before it redirects clients to another server.
 # attach_lag = {attach_lag}
-# Messages a second from one account. Other requests count for more, by what they cost: a list or a
-# new name for 20 messages, joining a room for 10, making one for 20 more. What is beyond is refused
-# as busy, with the time to wait.
+# Messages per second from one account. Other requests count as several messages: 20 for a list or a
+# name change, 10 for joining a room, and 20 more for creating one. Requests over the limit are
+# refused as busy, with a retry delay.
 # session_rate = {session_rate}
-# Messages a second into one room through this server.
+# Messages per second to one room through this server.
 # room_rate = {room_rate}
-# New accounts a second, on this server, for clients that come without one; and how many at once.
+# New guest accounts per second on this server, and the burst size.
 # guest_rate = {guest_rate}
 # guest_burst = {guest_burst}
-# Accounts in all: each takes some 300 bytes of memory on every server, for ever. Beyond, only clients
-# that have an account come in.
+# Maximum number of accounts. Each permanently uses about 300 bytes of memory on every server. At the
+# limit, only existing accounts can sign in.
 # accounts = {accounts}
-# Rooms in all (up to 2 KiB of memory each on every server), and made by one account.
+# Maximum number of rooms in total (up to 2 KiB of memory each on every server), and per creator.
 # rooms = {rooms}
 # rooms_founded = {rooms_founded}
-# Conversations of two people in all (some 500 bytes of memory each on every server, for ever), and
-# begun by one account on this server since it started.
+# Maximum number of direct conversations in total (each permanently uses about 500 bytes of memory on
+# every server), and the number that one account can start on this server since its last restart.
 # conversations = {conversations}
 # conversations_each = {conversations_each}
-# Entries of lists (rooms, who, status) gone through a second for all clients together.
+# List entries (rooms, who, status) scanned per second, for all clients together.
 # list_rate = {list_rate}
-# KiB that wait in memory for one slow client (beyond, it is told of a gap and reads again), for one
-# slow server (beyond, it asks for what it missed), and for the disk (beyond, writes are refused as
-# busy, with the time to wait).
+# Queue sizes in KiB: for a slow client (when full, it refetches the missed messages), for a slow
+# server (when full, it requests what it missed), and for the disk (when full, writes are refused as
+# busy, with a retry delay).
 # session_queue_kib = {session_queue}
 # live_queue_kib = {live_queue}
 # unsaved_kib = {unsaved}
-# MiB left free on the volume of `data`: below that, writes of clients are refused and reads go on;
-# below a quarter of it, so is what other servers have.
+# Free space in MiB to keep on the data volume. Below it, clients can read but not write. Below a
+# quarter of it, replication from other servers pauses too.
 # disk_reserve_mib = {DISK_RESERVE_MIB}
-# Seconds that the server may do nothing at all before it ends itself (exit code 3), so that it is
-# started again.
+# Seconds that the server can hang before the watchdog terminates it (exit code 3), so that it can be
+# restarted.
 # watchdog_seconds = {watchdog}
-# Seconds that a client stays where it is before it may be asked to move to a server that has clearly
-# fewer clients; 0: nobody is asked.
+# Seconds that a client must be connected before it can be asked to move to a server with clearly
+# fewer clients. 0 disables rebalancing.
 # settled_seconds = {settled}
 
 [retention]
-# What rooms keep that have no policy of their own (`chatty keep`); 0: everything, for ever.
-# The same on all servers.
+# Retention for rooms without their own policy (`chatty keep`). 0 means no limit.
+# Use the same values on all servers.
 # days = 0
 # messages = 0
-# Seconds between two searches for what is no longer kept.
+# Seconds between checks for expired messages.
 # check_seconds = {CHECK_SECONDS}
 
 [log]
-# "error", "warn", "info", "debug", "trace", "off", or with levels for parts of the program, as in
-# "info,chatty_server=debug". A running server takes a new one with: chatty-server reload
+# "error", "warn", "info", "debug", "trace" or "off", optionally with levels for modules, as in
+# "info,chatty_server=debug". Apply a change to a running server with: chatty-server reload
 # level = "info"
-# "human", or "json" for an object a line.
+# "human", or "json" for one object per line.
 # format = "human"
 
-# All servers of the cluster, this one included: the same list, in the same order, on all of them.
-# The first seven vote: a message is replicated when most of these have it on disk.
+# All servers of the cluster, including this one. The list and its order must be the same everywhere.
+# The first seven are voters: a message is replicated once a majority of them have it on disk.
 {list}"#,
         list = list.trim_start()
     )

@@ -69,24 +69,24 @@ fn every_commented_key_of_the_template_is_its_default() {
 #[test]
 fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
     let mistakes = [
-        ("listen = ", "lisen = ", "lisen: there is no such key"),
+        ("listen = ", "lisen = ", "lisen: unknown key"),
         (
             "listen = \"127.0.0.1:7400\"",
             "listen = \"7400\"",
             "listen: \"7400\" is not address:port",
         ),
-        ("listen = \"127.0.0.1:7400\"", "listen = 7400", "listen: 7400 is not a text"),
+        ("listen = \"127.0.0.1:7400\"", "listen = 7400", "listen: 7400 is not a string"),
         ("name = \"s1\"", "name = \"S1\"", "name: use 1 to 32"),
         (
             "# feeds = 2",
             "feeds = 0",
-            "feeds: 0 does not fit; use \"all\" or a number from 1 to 255",
+            "feeds: 0 is not valid; use \"all\" or a number from 1 to 255",
         ),
         ("# feeds = 2", "feeds = \"some\"", "\"all\" or a number from 1 to 255"),
         (
             "# listen = [",
             "listen = [7400, ",
-            "web.listen: 7400 is not a text; use texts in quotes, as in [\"0.0.0.0:443\"]",
+            "web.listen: 7400 is not a string; use quoted strings, as in [\"0.0.0.0:443\"]",
         ),
         ("# listen = [", "listen = [\"443\", ", "web.listen: \"443\" is not address:port"),
         (
@@ -104,33 +104,33 @@ fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
         (
             "# sessions = 20000",
             "sessions = \"many\"",
-            "limits.sessions: \"many\" does not fit; use a whole number from 1 on, without quotes, or \
-             leave the key out for 20000",
+            "limits.sessions: \"many\" is not valid; use a whole number of at least 1, without quotes, or \
+             remove the key to use the default, 20000",
         ),
-        ("# sessions = 20000", "sesions = 5", "limits.sesions: there is no such key; [limits] has"),
-        ("# room_rate = 10000", "room_rate = 0", "limits.room_rate: 0 does not fit"),
+        ("# sessions = 20000", "sesions = 5", "limits.sesions: unknown key; [limits] has"),
+        ("# room_rate = 10000", "room_rate = 0", "limits.room_rate: 0 is not valid"),
         ("# room_rate = 10000", "room_rate = 5000000000", "from 1 to 4294967295"),
         (
             "# watchdog_seconds = 30",
             "watchdog_seconds = 0",
-            "limits.watchdog_seconds: 0 does not fit",
+            "limits.watchdog_seconds: 0 is not valid",
         ),
-        ("# accounts = 1000000", "accounts = -1", "limits.accounts: -1 does not fit"),
-        ("# attach_lag = 10000", "attach_lag = 1.5", "limits.attach_lag: 1.5 does not fit"),
-        ("# unsaved_kib = 65536", "unsaved_kib = 63", "a whole number from 64 on"),
-        ("# days = 0", "days = true", "retention.days: true does not fit"),
+        ("# accounts = 1000000", "accounts = -1", "limits.accounts: -1 is not valid"),
+        ("# attach_lag = 10000", "attach_lag = 1.5", "limits.attach_lag: 1.5 is not valid"),
+        ("# unsaved_kib = 65536", "unsaved_kib = 63", "a whole number of at least 64"),
+        ("# days = 0", "days = true", "retention.days: true is not valid"),
         (
             "# format = \"human\"",
             "format = \"xml\"",
-            "log.format: \"xml\" is no format; use \"human\"",
+            "log.format: \"xml\" is not a log format; use \"human\"",
         ),
         (
             "# level = \"info\"",
             "level = \"loud\"",
-            "log.level: \"loud\" is not understood; use \"error\"",
+            "log.level: \"loud\" is not a log level; use \"error\"",
         ),
         ("127.0.0.1:7402", "nowhere", "\"nowhere\" of s3 is not host:port"),
-        ("127.0.0.1:7402", "127.0.0.1:7401", "from another one"),
+        ("127.0.0.1:7402", "127.0.0.1:7401", "same name or address as another server"),
         ("addr = \"127.0.0.1:7402\"", "", "servers.addr: it is missing; add a line such as addr ="),
     ];
     for (right, wrong, told) in mistakes {

@@ -147,7 +147,7 @@ pub(super) fn guests(given: &mut Section<'_>, unsaid: Guests) -> Result<Guests, 
     match text.to_lowercase().as_str() {
         "yes" => Ok(Guests::Welcome),
         "no" => Ok(Guests::Refused),
-        _ => Err(at.wrong(format!("{text:?} is no answer; use \"yes\" or \"no\""))),
+        _ => Err(at.wrong(format!("{text:?} is not valid; use \"yes\" or \"no\""))),
     }
 }
 
@@ -186,12 +186,12 @@ pub(super) fn page(text: &str) -> Result<String, String> {
     let is_name = !host.is_empty()
         && host.bytes().all(|c| c.is_ascii_alphanumeric() || matches!(c, b'.' | b'-' | b'_'));
     if !(is_six || is_name) || !port.is_none_or(is_number) {
-        return wrong("has something else than a host and a port behind it");
+        return wrong("must contain only a host and an optional port");
     }
     let usual = match scheme {
         "https" => "443",
         "http" if is_loopback(host) => "80",
-        "http" => return wrong("is open to everybody on the way"),
+        "http" => return wrong("is not encrypted"),
         _ => return wrong("does not begin with https://"),
     };
     match port.filter(|port| *port != usual) {

@@ -22,7 +22,8 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 #[derive(Debug, thiserror::Error)]
 pub enum AskError {
     /// Nobody listens at the data folder's socket.
-    #[error("{}: no server uses this data folder ({source}); is it running, as a user you may speak to?", data.display())]
+    #[error("{}: no server uses this data folder ({source}); is it running, and do you have permission to \
+     access it?", data.display())]
     NotRunning {
         /// The data folder.
         data: PathBuf,
@@ -33,12 +34,12 @@ pub enum AskError {
     #[error("{0}")]
     Refused(String),
     /// The connection failed.
-    #[error("the server's answer is cut off: {0}; its log says more")]
+    #[error("the server's response was interrupted: {0}; see its log")]
     Cut(#[from] io::Error),
     /// It is done and yet there.
     #[error(
-        "{}: the server said that it stops, and still has its data folder after {END_LIMIT:?}; its log \
-         says more", data.display()
+        "{}: the server agreed to stop, but still has its data folder locked after {END_LIMIT:?}; see its \
+         log", data.display()
     )]
     DoesNotEnd {
         /// The data folder.
@@ -78,7 +79,7 @@ impl Asked {
                 Reply::Progress(line) => tell(&line),
                 Reply::Done(what) => return Ok(what),
                 Reply::Bytes | Reply::Error(_) => {
-                    return Err(AskError::Refused("it answers another question".into()));
+                    return Err(AskError::Refused("unexpected response from the server".into()));
                 }
             }
         }
@@ -167,6 +168,6 @@ pub fn backup(config: &Config) -> Result<impl Read + use<>, AskError> {
     let mut asked = Asked::begin(&config.data, &Command::Backup)?;
     match asked.reply()? {
         Reply::Bytes => Ok(asked.0),
-        _ => Err(AskError::Refused("it answers another question".into())),
+        _ => Err(AskError::Refused("unexpected response from the server".into())),
     }
 }

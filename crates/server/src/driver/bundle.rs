@@ -38,7 +38,7 @@ impl Bundle {
     /// Puts an item behind the others.
     pub(super) fn add(&mut self, item: &Item, cost: usize) {
         if let Err(TooLong(bytes)) = append(item, &mut self.bytes) {
-            tracing::error!(bytes, "an answer to a client is too long to be sent");
+            tracing::error!(bytes, "a response to a client is too large to send");
             // That is short.
             let _ = append(&item.too_long(), &mut self.bytes);
         }

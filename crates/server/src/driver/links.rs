@@ -31,7 +31,7 @@ impl Driver {
         match self.contests.begin(now, (run, round_trip), ready) {
             Ok(()) => self.handle(Input::Hint(old)),
             Err(ready) => {
-                let why = "another run of this disk came before, and is being looked at";
+                let why = "another process with this server's identity connected first and is being checked";
                 close::close(&ready.connection, DUPLICATE, why);
             }
         }

@@ -317,7 +317,7 @@ impl Driver {
             return;
         }
         for link in self.links.ids() {
-            let why = "this server's disk was rolled back: the next hello says so";
+            let why = "this server's disk was rolled back: reconnecting to announce it";
             self.tell_end(link, "closed", why);
             self.links.close(link, DONE, why);
             self.handle(Input::LinkDown(link));
@@ -430,7 +430,7 @@ impl Driver {
                     }
                 }
                 Err(TooLong(bytes)) => {
-                    tracing::error!(bytes, "a frame to other servers is too long to be sent");
+                    tracing::error!(bytes, "a frame to other servers is too large to send");
                     for link in links {
                         self.doors.tell(Event::Input(Input::Wrote(link, class, cost)));
                     }
@@ -447,12 +447,12 @@ impl Driver {
                 }
                 self.writing = Writing::Yes;
                 if self.disk.write(token, batch).is_err() {
-                    self.fail("the thread that writes to the disk ended");
+                    self.fail("the disk writer thread exited");
                 }
             }
             Output::Read(token, query) => {
                 if self.disk.read(token, query).is_err() {
-                    self.fail("the threads that read from the disk ended");
+                    self.fail("the disk reader threads exited");
                 }
             }
             Output::Password(token, work) => self.passwords.look_at(token, work),

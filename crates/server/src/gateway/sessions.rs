@@ -166,7 +166,9 @@ impl Session {
                 None => from.next().await,
                 Some(by) => match tokio::time::timeout_at(by, from.next()).await {
                     Ok(next) => next,
-                    Err(_) => return Ended::new(PROTOCOL, "you asked nothing in time"),
+                    Err(_) => {
+                        return Ended::new(PROTOCOL, "timed out waiting for the first request");
+                    }
                 },
             };
             let raw = match next {
@@ -177,7 +179,10 @@ impl Session {
                         && usize::try_from(length).is_ok_and(|bytes| bytes <= ATTACH_BYTES_MAX) =>
                 {
                     let Ok(place) = self.long.clone().try_acquire_owned() else {
-                        return Ended::new(FULL, "too many long attaches at once; try again");
+                        return Ended::new(
+                            FULL,
+                            "too many large attach requests at once; try again",
+                        );
                     };
                     first = First::Long(place);
                     from.allow(ATTACH_BYTES_MAX);
@@ -200,7 +205,7 @@ impl Session {
             }
             if self.doors.pass(Event::Input(Input::Request(self.id, request)), bytes).await.is_err()
             {
-                return Ended::new(DONE, "the server stops");
+                return Ended::new(DONE, "the server is stopping");
             }
         }
     }

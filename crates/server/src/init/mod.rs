@@ -68,7 +68,7 @@ pub enum InitError {
     Wanted(String),
     /// The folder holds a part of another cluster.
     #[error(
-        "{} is of a cluster whose authority is not here: bring back {} or take another folder",
+        "{} belongs to a cluster whose authority is missing: restore {} or use another folder",
         file.display(), record.display()
     )]
     Foreign {
@@ -78,7 +78,7 @@ pub enum InitError {
         record: PathBuf,
     },
     /// There is no cluster in the folder.
-    #[error("{}: no cluster is here; make one with: chatty-server init --dir DIR", dir.display())]
+    #[error("{}: no cluster found; create one with: chatty-server init --dir DIR", dir.display())]
     NoCluster {
         /// Which folder.
         dir: PathBuf,
@@ -132,7 +132,8 @@ pub enum InitError {
     },
     /// The certificate is another server's.
     #[error(
-        "{}: the certificate is of server {of}; `chatty-server init --dir DIR` gives {name} its own again",
+        "{}: the certificate belongs to server {of}; run `chatty-server init --dir DIR` to issue a new one for \
+         {name}",
         file.display()
     )]
     OtherSlot {

@@ -19,12 +19,15 @@ pub fn next(cluster: &Cluster, program: &Path) -> String {
         let mut text = "Next, copy each server's folder to its machine:\n".to_owned();
         for server in &cluster.servers {
             let folder = quoted(&cluster.layout.server(&server.name).dir);
-            text.push_str(&format!("  {folder} (found at {})\n", server.addr));
+            text.push_str(&format!("  {folder} (reachable at {})\n", server.addr));
         }
         text + "and start it there:\n  chatty-server run --config FOLDER/server.toml\n"
     };
     let client = quoted(&program.with_file_name("chatty"));
-    text.push_str(&format!("Then talk:\n  {client} --cluster {}", quoted(cluster.layout.dir())));
+    text.push_str(&format!(
+        "Then start chatting:\n  {client} --cluster {}",
+        quoted(cluster.layout.dir())
+    ));
     text
 }
 
@@ -60,6 +63,6 @@ mod tests {
         let there = Wanted { named, ..Wanted::default() };
         let there = init(&dir.path().join("there"), &there).unwrap();
         let told = next(&there, Path::new("chatty-server"));
-        assert!(told.contains("there/servers/s1 (found at 10.0.0.1:7400)"), "{told}");
+        assert!(told.contains("there/servers/s1 (reachable at 10.0.0.1:7400)"), "{told}");
     }
 }

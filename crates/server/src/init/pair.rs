@@ -50,8 +50,8 @@ pub(super) fn mend(
     let aside = issue(layout, authority, wanted)?;
     Ok(aside.map(|aside| {
         format!(
-            "{} has its newest certificate and key now, since there is no data here that needs the former ones; \
-             these are kept as {} and {}",
+            "{} now has its newest certificate and key, because no data here needs the previous ones; those \
+             are kept as {} and {}",
             newest.slot,
             aside.display(),
             aside.with_extension("key").display()

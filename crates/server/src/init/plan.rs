@@ -32,8 +32,9 @@ impl Wanted {
             let count = self.count.unwrap_or(SERVERS);
             let base = self.base_port.unwrap_or(PORT);
             if base.checked_add(count.saturating_sub(1)).is_none() || base == 0 {
-                let what =
-                    format!("{count} ports from {base} on do not exist; choose another base");
+                let what = format!(
+                    "{count} ports starting at {base} are out of range; choose another base port"
+                );
                 return Err(InitError::Wanted(what));
             }
             let addr = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)).to_string();
@@ -56,7 +57,7 @@ impl Wanted {
                 dir: dir.to_owned(),
                 is: describe(held),
                 asked,
-                what: "a cluster cannot be changed yet; leave the options out, or take another --dir",
+                what: "a cluster cannot be changed yet; omit the options, or use another --dir",
             })
         };
         if !self.named.is_empty() {
@@ -72,7 +73,11 @@ impl Wanted {
         let Some(base_port) = self.base_port else { return Ok(()) };
         let count = u16::try_from(held.len()).ok();
         let asked = Self { count, ..self.clone() }.servers()?;
-        if asked == held { Ok(()) } else { differs(format!("servers from port {base_port} on")) }
+        if asked == held {
+            Ok(())
+        } else {
+            differs(format!("servers starting at port {base_port}"))
+        }
     }
 }
 

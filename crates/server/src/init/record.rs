@@ -46,7 +46,8 @@ impl Record {
     }
 
     pub(super) fn save(&self, layout: &Layout) -> Result<(), FileError> {
-        let head = "# What the authority of this cluster has issued: written by chatty-server.\n\n";
+        let head =
+            "# The certificates issued by this cluster's authority. Written by chatty-server.\n\n";
         // Text, numbers and a list of tables: TOML has a form for each.
         let text = toml::to_string(self).unwrap_or_default();
         files::write(&layout.record(), &format!("{head}{text}"), Readable::ByOwner)
@@ -105,7 +106,7 @@ impl Client {
     }
 
     pub(super) fn to_toml(&self) -> String {
-        let head = "# What a client needs to know of this cluster; nothing here is secret.\n\n";
+        let head = "# How clients connect to this cluster. Nothing here is secret.\n\n";
         let server = |s: &ServerAddr| RawServer { name: s.name.to_string(), addr: s.addr.clone() };
         let raw = RawClient {
             cluster: self.cluster,

@@ -117,7 +117,10 @@ fn another_cluster_in_the_same_folder_is_refused_with_the_reason() {
     let before = contents(dir.path());
     let others = [
         (Wanted { count: Some(5), ..Wanted::default() }, "not 5 servers"),
-        (Wanted { base_port: Some(9000), ..Wanted::default() }, "not servers from port 9000 on"),
+        (
+            Wanted { base_port: Some(9000), ..Wanted::default() },
+            "not servers starting at port 9000",
+        ),
         (named(&[("s1", "10.0.0.1:7400")]), "not 1 server (s1 at 10.0.0.1:7400)"),
     ];
     for (other, told) in others {
@@ -217,7 +220,7 @@ fn parts_of_another_cluster_are_told_before_anything_is_made() {
 
         let error = init(dir.path(), &three()).unwrap_err().to_string();
 
-        assert!(error.contains("cluster.toml or take another folder"), "{error}");
+        assert!(error.contains("cluster.toml or use another folder"), "{error}");
         assert_eq!(contents(dir.path()), before);
     }
 }

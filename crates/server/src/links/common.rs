@@ -21,9 +21,9 @@ pub(super) fn voters_differ(me: (&Slot, &Common), other: (&Slot, &Common)) -> Op
         names.join(", ")
     };
     Some(format!(
-        "the configurations differ: by {0} the voters are {1}, by {2} they are {3}, so that what one \
-         calls replicated is not so for the other. Give both the same [[servers]] list in server.toml, \
-         and start the one that was wrong again",
+        "the configurations differ: {0} has the voters {1}, but {2} has {3}, so they would disagree about what \
+         is replicated. Give both the same [[servers]] list in server.toml, \
+         and restart the one that was wrong",
         first.0,
         list(first.1),
         second.0,
@@ -61,8 +61,8 @@ impl Differs {
             format!("days = {}, messages = {}", kept.age_ms / 86_400_000, kept.messages)
         };
         let what = format!(
-            "{slot} has another [retention] in its server.toml ({}) than this server ({}): rooms \
-             without a policy of their own keep what the server that sets their floor says",
+            "{slot} has a different [retention] in its server.toml ({}) than this server ({}): rooms without \
+             their own policy follow whichever server sets their retention limit",
             words(there),
             words(here)
         );
@@ -91,7 +91,7 @@ mod tests {
         let (few, all) = (common(&[1, 2]), common(&[3, 2, 1]));
         assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
         let why = voters_differ((&s1, &few), (&s2, &all)).unwrap();
-        assert!(why.contains("by s1 the voters are s1, s2, by s2 they are s1, s2, s3,"), "{why}");
+        assert!(why.contains("s1 has the voters s1, s2, but s2 has s1, s2, s3,"), "{why}");
         assert_eq!(voters_differ((&s2, &all), (&s1, &few)), Some(why));
     }
 

@@ -93,9 +93,9 @@ fn answer_limit(round_trip: Duration) -> Duration {
 /// What both sides are told of two live runs of one disk.
 pub(crate) fn duplicate(linked: &Peer, newcomer: &Peer) -> String {
     format!(
-        "DUPLICATE: the disk {} of {} runs twice: run {} is linked and answers, run {} came after \
-         it and is refused. A copy of the data folder was started. Stop the copy; if it is to \
-         take part, delete its data and give it a slot and a certificate of its own.",
+        "DUPLICATE: the disk {} of {} is in use twice: run {} is linked and responding, so the later run {} is \
+         refused. A copy of the data folder was started. Stop the copy; to add it to the cluster, delete its \
+         data and give it its own name and certificate.",
         linked.server, linked.slot, linked.origin, newcomer.origin
     )
 }

@@ -129,7 +129,7 @@ impl Dialler {
                 }
                 (Err(error), Why::NewCertificate) => tracing::warn!(
                     peer = %self.to.name,
-                    "the link was not made anew with the new certificate, the old one goes on: {error}"
+                    "could not reconnect with the new certificate; keeping the existing link: {error}"
                 ),
             }
         }
@@ -165,12 +165,15 @@ impl Dialler {
         let addresses = resolve(&self.to.addr, known, self.endpoint.local_addr().ok()).await?;
         let (connection, identity) = self.dial_first(&addresses).await?;
         if identity.slot != self.to.name {
-            let why = format!("{} answers there; compare the lists of servers", identity.slot);
+            let why = format!(
+                "{} answered at that address; compare the [[servers]] lists",
+                identity.slot
+            );
             close::close(&connection, close::REFUSED, &why);
             return Err(why);
         }
         if needless() {
-            close::close(&connection, close::DUPLICATE, "another connection is the link");
+            close::close(&connection, close::DUPLICATE, "already linked by another connection");
             return Err("linked meanwhile".into());
         }
         let me = self.greeter.me.server;
@@ -213,7 +216,7 @@ async fn resolve(
     local: Option<SocketAddr>,
 ) -> Result<Vec<SocketAddr>, String> {
     let found = tokio::net::lookup_host(addr).await;
-    let found = found.map_err(|error| format!("{addr} cannot be looked up: {error}"))?;
+    let found = found.map_err(|error| format!("{addr} cannot be resolved: {error}"))?;
     let found = in_order(found.collect(), known, local);
     if found.is_empty() { Err(format!("{addr} has no address")) } else { Ok(found) }
 }

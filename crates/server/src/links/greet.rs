@@ -68,7 +68,7 @@ pub(crate) enum GreetError {
     Configured(String),
     #[error("no hello in {LIMIT:?}")]
     Late,
-    #[error("its first frame is no hello")]
+    #[error("its first frame is not a hello")]
     NoHello,
     #[error("another connection became the link meanwhile")]
     Duplicate,
@@ -97,7 +97,7 @@ impl Greeter {
         let _turn = gate.turn.lock().await;
         let now = *gate.linked.borrow_and_update();
         if now != before && now != Linked::No {
-            close::close(&connection, DUPLICATE, "another connection is the link");
+            close::close(&connection, DUPLICATE, "already linked by another connection");
             return Err(GreetError::Duplicate);
         }
         let ready = self.greet(connection.clone(), other, dialled_by, now).await?;

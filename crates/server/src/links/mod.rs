@@ -133,12 +133,12 @@ impl Links {
         if let Some((_, link)) = old
             && self.stays(link, &ready)
         {
-            close::close(&ready.connection, DUPLICATE, "another connection is the link");
+            close::close(&ready.connection, DUPLICATE, "already linked by another connection");
             return Admission::Refused;
         }
         let old = old.map(|(id, _)| id);
         if let Some(old) = old {
-            self.close(old, DUPLICATE, "a newer connection is the link");
+            self.close(old, DUPLICATE, "replaced by a newer connection");
         }
         self.last += 1;
         let id = LinkId(self.last);

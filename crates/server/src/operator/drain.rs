@@ -20,7 +20,7 @@ struct Draining<'a>(Option<&'a Doors>);
 impl Drop for Draining<'_> {
     fn drop(&mut self) {
         if let Some(doors) = self.0 {
-            tracing::warn!("the drain is given up: clients are taken again");
+            tracing::warn!("drain cancelled: accepting clients again");
             doors.tell(Event::Ask(Ask::Resume));
         }
     }
@@ -40,7 +40,7 @@ pub(super) async fn drain(
     let mut told = String::new();
     loop {
         let Some(state) = ask(doors, Ask::Drained).await else {
-            return link.say(&Reply::Error("the server stops".into())).await;
+            return link.say(&Reply::Error("the server is stopping".into())).await;
         };
         if state.is_done() {
             draining.0 = None;
@@ -52,13 +52,13 @@ pub(super) async fn drain(
             let what = format!("not drained in {} s: {left}", limit.as_secs_f64());
             if otherwise == Otherwise::Stop {
                 draining.0 = None;
-                tracing::warn!("{what}; stopping all the same");
+                tracing::warn!("{what}; stopping anyway");
                 doors.tell(Event::Stop);
                 return link.say(&Reply::Done(what)).await;
             }
             drop(draining);
             let why = format!(
-                "{what}; the server goes on and takes clients again (--force stops it all the same)"
+                "{what}; the server keeps running and accepts clients again (--force stops it anyway)"
             );
             return link.say(&Reply::Error(why)).await;
         }
@@ -78,8 +78,8 @@ fn waits_for(state: &Drain) -> String {
     let mut parts = Vec::new();
     match state.sessions {
         0 => {}
-        1 => parts.push("1 client is still attached".to_owned()),
-        sessions => parts.push(format!("{sessions} clients are still attached")),
+        1 => parts.push("1 client is still connected".to_owned()),
+        sessions => parts.push(format!("{sessions} clients are still connected")),
     }
     let are = |events: u64| if events == 1 { "event is" } else { "events are" };
     for (slot, events) in &state.missing {
@@ -88,14 +88,14 @@ fn waits_for(state: &Drain) -> String {
     if state.not_replicated > 0 {
         let events = state.not_replicated;
         let away = away(state);
-        parts.push(format!("{events} {} not on the disks of most voters yet{away}", are(events)));
+        parts
+            .push(format!("{events} {} not stored by a majority of voters yet{away}", are(events)));
     }
     parts.join(", ")
 }
 
 fn empty(state: &Drain) -> String {
-    let all = "no clients, and all that it holds is on the disks of most voters and of every linked \
-               server";
+    let all = "no clients are left, and all its data is stored by a majority of voters and by every linked server";
     format!("{all}{}", away(state))
 }
 
@@ -124,8 +124,8 @@ mod tests {
         assert!(!state.is_done());
         assert_eq!(
             waits_for(&state),
-            "2 clients are still attached, 7 events are not on the disk of s2 yet, 1 event is not on \
-             the disks of most voters yet (not linked: s3)"
+            "2 clients are still connected, 7 events are not on the disk of s2 yet, 1 event is not stored by \
+             a majority of voters yet (not linked: s3)"
         );
         assert!(empty(&state).ends_with("every linked server (not linked: s3)"));
     }

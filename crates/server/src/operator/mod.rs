@@ -54,12 +54,14 @@ pub(crate) async fn serve(socket: Socket, door: Door) {
             let done = match place {
                 Ok(_place) => command(&mut link, &door).await,
                 Err(_) => {
-                    let why = format!("{CONNECTIONS} commands are under way; wait for one to end");
+                    let why = format!(
+                        "{CONNECTIONS} commands are already running; wait for one to finish"
+                    );
                     link.say(&Reply::Error(why)).await
                 }
             };
             if let Err(error) = done {
-                tracing::debug!(%error, "a command's connection ended");
+                tracing::debug!(%error, "a control connection closed");
             }
         });
     }
@@ -70,7 +72,7 @@ async fn accept(listener: &UnixListener) -> Option<UnixStream> {
         Ok((stream, _)) => Some(stream),
         Err(error) => {
             // Too many open files, say: later there may be room.
-            tracing::warn!(%error, "a command was not taken");
+            tracing::warn!(%error, "failed to accept a control connection");
             tokio::time::sleep(Duration::from_millis(100)).await;
             None
         }
@@ -81,14 +83,13 @@ async fn command(link: &mut Link, door: &Door) -> std::io::Result<()> {
     let line = match tokio::time::timeout(COMMAND_LIMIT, link.line()).await {
         Ok(Ok(line)) => line,
         Ok(Err(error)) => return Err(error),
-        Err(_) => return link.say(&Reply::Error("no command came".into())).await,
+        Err(_) => return link.say(&Reply::Error("timed out waiting for a command".into())).await,
     };
     let command = match serde_json::from_str::<Command>(&line) {
         Ok(command) => command,
         Err(error) => {
             let why = format!(
-                "the command is not understood ({error}); is this chatty-server of \
-                               another version than the running one?"
+                "invalid command ({error}); is this chatty-server a different version from the running one?"
             );
             return link.say(&Reply::Error(why)).await;
         }
@@ -117,7 +118,7 @@ async fn command(link: &mut Link, door: &Door) -> std::io::Result<()> {
 async fn send_reset_link(link: &mut Link, door: &Door, nick: String) -> std::io::Result<()> {
     let reply = match ask(&door.doors, |answer| Ask::ResetLink(nick, answer)).await {
         Some(Ok(made)) => {
-            tracing::info!(nick = made.name, "a password reset link was made");
+            tracing::info!(nick = made.name, "created a password reset link");
             Reply::Done(made.links.iter().map(Secret::reveal).collect::<Vec<_>>().join("\n"))
         }
         Some(Err(why)) => Reply::Error(why),
@@ -146,22 +147,22 @@ async fn send_owner_link(link: &mut Link, door: &Door) -> std::io::Result<()> {
         }
         Err(error) => Reply::Error(error.to_string()),
     };
-    tracing::info!("a link for a new owner of the cluster was made");
+    tracing::info!("created an owner link");
     link.say(&reply).await
 }
 
 async fn send_backup(link: &mut Link, door: &Door) -> std::io::Result<()> {
     let Some(held) = ask(&door.doors, Ask::Held).await else {
-        return link.say(&Reply::Error("the server stops".into())).await;
+        return link.say(&Reply::Error("the server is stopping".into())).await;
     };
     link.say(&Reply::Bytes).await?;
-    tracing::info!(logs = held.vector.len(), "a backup begins");
+    tracing::info!(logs = held.vector.len(), "backup started");
     let mut pieces = backup::read(door.reader.clone(), door.source.clone(), held);
     while let Some(piece) = pieces.recv().await {
         link.stream.write_all(&piece).await?;
     }
     link.stream.shutdown().await?;
-    tracing::info!("a backup was given");
+    tracing::info!("backup finished");
     Ok(())
 }
 

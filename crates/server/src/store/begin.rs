@@ -31,7 +31,9 @@ pub fn begin(folder: &Path, run: Origin, turn: usize) -> Result<Begun, StoreErro
     match open(folder, run, turn) {
         Err(StoreError::Corrupt(why)) => {
             note_damage(folder, &why).map_err(|error| {
-                StoreError::Unusable(format!("damaged ({why}), and it cannot be noted: {error}"))
+                StoreError::Unusable(format!(
+                    "damaged ({why}), and the damage cannot be recorded: {error}"
+                ))
             })?;
             mend_and_tell(folder, &why, turn)?;
             open(folder, run, turn)
@@ -63,7 +65,9 @@ pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
 }
 
 fn unmended(why: &str) -> StoreError {
-    StoreError::Corrupt(format!("{why}; start the server: it mends its data, then try again"))
+    StoreError::Corrupt(format!(
+        "{why}; start the server so that it repairs its data, then try again"
+    ))
 }
 
 /// Opens the database of a server that does not run, to be read. It is neither made nor mended here.
@@ -80,14 +84,14 @@ pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
 
 fn mend_and_tell(folder: &Path, why: &str, turn: usize) -> Result<(), StoreError> {
     tracing::error!(
-        "DAMAGED: {}: {why}; what can be proved is copied, the rest is fetched from the others",
+        "DAMAGED: {}: {why}; copying the data that can be verified; the rest will be fetched from the other servers",
         folder.display()
     );
     let Mended { kept, opened, aside } = mend(folder, turn)?;
     let how = if opened { "" } else { " (it could not be opened)" };
     tracing::warn!(
-        "mended: {kept} events were proved and kept{how}; the damaged database is in {}: what only it \
-         has will be in use again once the other servers were asked",
+        "repaired: {kept} events were verified and kept{how}; the damaged database is in {}, and events that \
+         exist only there will be recovered after syncing with the other servers",
         aside.display()
     );
     Ok(())

@@ -36,7 +36,10 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
         } else if let Ok(Some((announced, held))) = announced(&path)
             && announced > held
         {
-            let why = format!("{} announces {announced} parts, and ends", path.display());
+            let why = format!(
+                "{} is too short for the {announced} sections that it declares",
+                path.display()
+            );
             return Err(StoreError::Corrupt(why));
         }
     }

@@ -63,10 +63,10 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
             continue;
         }
         if Some(nth) < last || next_whole(&behind, whole.number).is_some() {
-            let why = format!("{} is broken behind byte {}", path.display(), whole.bytes);
+            let why = format!("{} is corrupt after byte {}", path.display(), whole.bytes);
             return Err(StoreError::Corrupt(why));
         }
-        tracing::info!("{}: the write that was under way at the end is left out", path.display());
+        tracing::info!("{}: discarding an incomplete write at the end", path.display());
         // This also runs when the disk is full, and the server must open its database then.
         match save_tail(folder, &behind) {
             Ok(saved) => tracing::info!(at = whole.bytes, "its bytes are in {}", saved.display()),
@@ -114,7 +114,7 @@ pub(super) fn leave_out_broken(folder: &Path) -> Result<(), StoreError> {
         let mut rest = behind.as_slice();
         while let Some(start) = next_whole(rest, whole.number) {
             let (broken, next) = rest.split_at(start);
-            tracing::error!("{}: {} damaged bytes are left out", path.display(), broken.len());
+            tracing::error!("{}: skipping {} damaged bytes", path.display(), broken.len());
             whole = through(&mut &*next);
             let (sound, after) = next.split_at(usize::try_from(whole.bytes).unwrap_or(next.len()));
             file.write_all(sound).map_err(io)?;

@@ -80,7 +80,7 @@ pub fn mend(folder: &Path, turn: usize) -> Result<Mended, StoreError> {
         let _ = files::remove_folder(&fresh);
         match error {
             StoreError::Io(why) => StoreError::Io(format!(
-                "{why} (a mend needs as much free room as {} takes)",
+                "{why} (a repair needs as much free space as {} uses)",
                 aside.display()
             )),
             error => error,

@@ -144,7 +144,7 @@ impl FjallStore {
         let events = events_of(&store.heads);
         match before.filter(|before| *before > events) {
             Some(before) => {
-                Err(StoreError::Corrupt(format!("it has {events} events, and had {before}")))
+                Err(StoreError::Corrupt(format!("it has {events} events, but had {before} before")))
             }
             None => Ok(store),
         }
@@ -199,8 +199,7 @@ impl FjallStore {
         match self.free().filter(|free| *free < least) {
             None => Ok(()),
             Some(free) => Err(format!(
-                "the disk is full: {} MiB are free, {} MiB are kept in reserve; make room on the \
-                 volume of {}",
+                "the disk is full: {} MiB are free, {} MiB are kept in reserve; free up space on the volume of {}",
                 free / MIB,
                 self.reserve / MIB,
                 self.folder.display()
@@ -260,7 +259,7 @@ impl FjallStore {
         } else if found == with {
             unsure
         } else {
-            let what = "the logs are not as they were written";
+            let what = "the logs differ from what was written";
             return Err(StoreError::Corrupt(what.into()));
         };
         self.heads = found;
@@ -284,7 +283,7 @@ impl FjallStore {
             // A thread in the background failed, perhaps long ago, and this write was not begun. If it fails again at
             // once although there is room, the reason was damage and not a lack of room.
             fjall::Error::Poisoned if self.tried_again && self.has_room() => {
-                return StoreError::Corrupt("tidying up the database fails again and again".into());
+                return StoreError::Corrupt("database compaction keeps failing".into());
             }
             fjall::Error::Poisoned => {
                 self.tried_again = true;
@@ -325,7 +324,7 @@ impl FjallStore {
             let next = held.map_or(1, |held: &LoadedLog| held.upto + 1);
             if event.seq != next {
                 return Err(StoreError::Corrupt(format!(
-                    "event {} of log {log} was to be written where event {next} is due",
+                    "cannot write event {} of log {log}: expected event {next}",
                     event.seq
                 )));
             }
@@ -442,8 +441,9 @@ pub(crate) fn guarded<T>(
     doing: &str,
     run: impl FnOnce() -> Result<T, StoreError>,
 ) -> Result<T, StoreError> {
-    catch_unwind(AssertUnwindSafe(run))
-        .unwrap_or_else(|_| Err(StoreError::Corrupt(format!("the database gave up {doing}"))))
+    catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|_| {
+        Err(StoreError::Corrupt(format!("the database panicked while {doing}")))
+    })
 }
 
 fn with_tables<T>(
@@ -483,7 +483,7 @@ fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), 
     for log in mend::logs(tables) {
         let (last, upto) = (view.last_of(log)?, heads.get(&log).map_or(0, |head| head.upto));
         if last != upto {
-            let why = format!("log {log} has {last} events, and {upto} by its head");
+            let why = format!("log {log} has {last} events, but its head says {upto}");
             return Err(StoreError::Corrupt(why));
         }
     }

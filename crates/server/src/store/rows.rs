@@ -174,7 +174,7 @@ pub(super) fn identity_key(identity: &Identity) -> [u8; 48] {
 }
 
 pub(super) fn read_identity(key: &[u8]) -> Result<Identity, StoreError> {
-    let bad = || StoreError::Corrupt("the name of a message has the wrong length".into());
+    let bad = || StoreError::Corrupt("a message key has the wrong length".into());
     let mut cursor = Cursor(key);
     let mid = Mid::from_bytes(cursor.array().ok_or_else(bad)?);
     let account = AccountId::from_bytes(cursor.array().ok_or_else(bad)?);
@@ -193,7 +193,7 @@ pub(super) fn register_value(value: &Register) -> Vec<u8> {
 
 pub(super) fn read_register_key(key: &[u8]) -> Result<RegisterKey, StoreError> {
     postcard::from_bytes(key)
-        .map_err(|_| StoreError::Corrupt("the name of a register does not parse".into()))
+        .map_err(|_| StoreError::Corrupt("a register key does not parse".into()))
 }
 
 pub(super) fn read_register(key: &RegisterKey, value: &[u8]) -> Result<Register, StoreError> {
@@ -276,7 +276,7 @@ pub(super) fn standing_value(standing: Standing) -> Vec<u8> {
 
 pub(super) fn read_standing(value: &[u8]) -> Result<Standing, StoreError> {
     postcard::from_bytes(value)
-        .map_err(|_| StoreError::Corrupt("the standing of this disk does not parse".into()))
+        .map_err(|_| StoreError::Corrupt("the disk health record does not parse".into()))
 }
 
 pub(super) fn time_value(time: SavedTime) -> Vec<u8> {

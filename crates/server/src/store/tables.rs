@@ -40,7 +40,7 @@ const MIB: u64 = 1024 * 1024;
 const POISONED: &str = "an earlier write failed";
 
 /// An open database.
-pub(super) struct Tables {
+pub(crate) struct Tables {
     pub(super) db: Database,
     /// (origin, shard, seq of the first) → events that follow each other, each with its chain.
     pub(super) log: Keyspace,

@@ -261,7 +261,7 @@ fn a_batch_that_does_not_continue_its_log_changes_nothing() {
     let refused = store.commit(&batches[2]).unwrap_err();
 
     let StoreError::Corrupt(why) = refused else { panic!("{refused:?}") };
-    assert!(why.contains("event 5") && why.contains("event 3 is due"), "{why}");
+    assert!(why.contains("event 5") && why.contains("expected event 3"), "{why}");
     assert_eq!(store.load().unwrap(), before);
     store.commit(&batches[1]).unwrap();
 }

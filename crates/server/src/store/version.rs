@@ -46,7 +46,7 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
         let Some((number, checksum)) = current(&keyspace.path()) else { continue };
         let path = keyspace.path().join(format!("v{number}"));
         if fs::read(&path).is_ok_and(|version| xxh3_128(&version) != checksum) {
-            let why = format!("{} is not as it was written", path.display());
+            let why = format!("{} does not match its checksum", path.display());
             return Err(StoreError::Corrupt(why));
         }
     }

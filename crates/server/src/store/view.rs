@@ -170,7 +170,7 @@ impl View for Frozen<'_> {
         after: Option<Key>,
         limit: usize,
     ) -> Result<Vec<(Key, RegisterKey)>, StoreError> {
-        let bad = || StoreError::Corrupt("the name of a write that lost is damaged".into());
+        let bad = || StoreError::Corrupt("the key of a superseded write is damaged".into());
         let from = after.map_or(Bound::Unbounded, |after| Bound::Excluded(key_bytes(after)));
         let rows = self.at.range(&self.tables.lost, (from, Bound::Unbounded)).take(limit);
         rows.map(|row| {
@@ -190,12 +190,15 @@ impl View for Frozen<'_> {
     fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, StoreError> {
         let key = slot_key(slot);
         let Some(value) = self.get(&self.tables.meta, &key)? else { return Ok(None) };
-        let bad = || StoreError::Corrupt(format!("the holder of slot {slot} does not parse"));
+        let bad =
+            || StoreError::Corrupt(format!("the identity record of server {slot} does not parse"));
         read_slot(&key, &value).map(Some).ok_or_else(bad)
     }
 }
 
 pub(super) fn read_keys(identity: &Identity, value: &[u8]) -> Result<Vec<Key>, StoreError> {
-    let bad = || StoreError::Corrupt(format!("the place of message {} is lost", identity.mid));
+    let bad = || {
+        StoreError::Corrupt(format!("the timeline position of message {} is damaged", identity.mid))
+    };
     value.chunks(KEY_BYTES).map(|key| read_key(key).ok_or_else(bad)).collect()
 }

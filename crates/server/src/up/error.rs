@@ -18,13 +18,13 @@ fn first(free: Option<u16>) -> String {
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
     /// Nobody says where this user's files are.
-    #[error("there is no folder for the cluster: set HOME or XDG_DATA_HOME, or give --dir DIR")]
+    #[error("there is no folder for the cluster: set HOME or XDG_DATA_HOME, or pass --dir DIR")]
     NoHome,
     /// The cluster's folder cannot be made.
-    #[error("{0}; name another folder with --dir")]
+    #[error("{0}; choose another folder with --dir")]
     Folder(FileError),
     /// Somebody else has a port that a new cluster would have. Nothing was made.
-    #[error("127.0.0.1:{port} is in use by another program; take other ports with --port {}", first(*free))]
+    #[error("127.0.0.1:{port} is in use by another program; choose other ports with --port {}", first(*free))]
     PortTaken {
         /// The port.
         port: u16,
@@ -52,12 +52,10 @@ pub enum UpError {
     #[error(transparent)]
     File(#[from] FileError),
     /// The system gives no socket or timer to ask the servers with.
-    #[error("the servers cannot be asked how they are: {0}")]
+    #[error("cannot query the servers' status: {0}")]
     Ask(String),
     /// A server runs for somebody else.
-    #[error(
-        "{name} (process {pid}) takes no signal: {source}; run this as the user who started it"
-    )]
+    #[error("cannot signal {name} (process {pid}): {source}; run this as the user who started it")]
     Signal {
         /// Which server.
         name: String,
@@ -67,7 +65,7 @@ pub enum UpError {
         source: io::Error,
     },
     /// It was killed, and is still there.
-    #[error("{name} (process {pid}) does not end; does it wait for a disk?")]
+    #[error("{name} (process {pid}) did not exit; is it blocked on disk I/O?")]
     DoesNotEnd {
         /// Which server.
         name: String,
@@ -75,7 +73,7 @@ pub enum UpError {
         pid: i32,
     },
     /// A server that was to start alone does not answer. If it has ended, that was told before.
-    #[error("{name} does not answer; {} says more", log.display())]
+    #[error("{name} does not respond; see {}", log.display())]
     Silent {
         /// Which server.
         name: Slot,
@@ -83,7 +81,7 @@ pub enum UpError {
         log: PathBuf,
     },
     /// A server does not run or is not linked; which one was told before.
-    #[error("the cluster is not whole; {}/NAME/log says more", servers.display())]
+    #[error("not all servers are ready and linked; see {}/NAME/log", servers.display())]
     NotWhole {
         /// The folder of the servers' folders.
         servers: PathBuf,

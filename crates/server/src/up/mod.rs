@@ -87,7 +87,7 @@ pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
     let mut cluster = init::open(&dir.canonicalize().unwrap_or(dir))?;
     let named = names.iter().map(|name| cluster.server(name).cloned());
     cluster.servers = named.collect::<Result<Vec<_>, _>>()?;
-    let seen = start(&cluster, "they answer", |seen| seen.iter().all(Option::is_some))?;
+    let seen = start(&cluster, "they respond", |seen| seen.iter().all(Option::is_some))?;
     let silent = cluster.servers.iter().zip(seen).find(|(_, seen)| seen.is_none());
     let Some((ServerAddr { name, .. }, _)) = silent else { return Ok(()) };
     let log = cluster.layout.server(name).dir.join(server::LOG);
@@ -131,12 +131,12 @@ fn make(
         // Its secrets are kept by folders of their own; the rest is for everybody who talks.
         files::make_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
         // One spelling, since processes are found by it.
-        let dir = dir.canonicalize().map_err(FileError::new(dir, "finding"))?;
+        let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _turn = server::turn(&dir, File::open(&dir))?;
         Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true })?)
     })?;
     if is_new {
-        tell(format!("made a cluster in {}", cluster.layout.dir().display()));
+        tell(format!("created a cluster in {}", cluster.layout.dir().display()));
     }
     Ok(cluster)
 }
@@ -180,13 +180,13 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     let file = Layout::of(&dir).client();
     match fs::metadata(&file) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            return Ok(say(format!("no cluster is in {}: nothing to stop", dir.display()))?);
+            return Ok(say(format!("no cluster in {}: nothing to stop", dir.display()))?);
         }
         found => {
-            found.map_err(FileError::new(&file, "looking for it"))?;
+            found.map_err(FileError::new(&file, "accessing"))?;
         }
     }
-    let dir = dir.canonicalize().map_err(FileError::new(&dir, "finding"))?;
+    let dir = dir.canonicalize().map_err(FileError::new(&dir, "resolving"))?;
     let cluster = init::open(&dir)?;
     let mut running = Vec::new();
     for server in &cluster.servers {
@@ -210,8 +210,8 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     }
     let names: Vec<&str> = running.iter().map(|(name, _)| name.as_str()).collect();
     Ok(say(if names.is_empty() {
-        format!("no server of {} runs", dir.display())
+        format!("no server of {} is running", dir.display())
     } else {
-        format!("stopped {}; the messages stay in {}", names.join(", "), dir.display())
+        format!("stopped {}; the data is kept in {}", names.join(", "), dir.display())
     })?)
 }

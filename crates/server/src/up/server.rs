@@ -103,7 +103,7 @@ impl Started {
         let lines: Vec<&str> = log.lines().collect();
         let end = lines.get(lines.len().saturating_sub(LOG_LINES)..).unwrap_or_default();
         Some(if end.is_empty() {
-            format!("it ended without a word ({status})")
+            format!("it exited without any output ({status})")
         } else {
             end.join("\n  ")
         })
@@ -121,7 +121,7 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     if let Some(process) = Process::of(&file) {
         if process.is_paused() {
             process.signal(name.as_str(), Signal::CONT)?;
-            tell(format!("{name} was paused: it goes on"));
+            tell(format!("{name} was paused: resuming it"));
         }
         return Ok(State::Found(process));
     }

@@ -57,7 +57,7 @@ fn to_the_closed_way(web: &Web, uri: &Uri) -> Answer {
     let address = web.address.as_deref().filter(|page| page.starts_with("https://"));
     let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
     let Some(Ok(there)) = there else {
-        let why = "this server shows its page only in TLS; open it with https://";
+        let why = "this server only serves the web app over TLS; open it with https://";
         return say(StatusCode::FORBIDDEN, why);
     };
     let mut answer = empty(StatusCode::TEMPORARY_REDIRECT);
@@ -110,7 +110,7 @@ impl Door {
         let (uri, path) = (request.uri(), request.uri().path());
         if !matches!(path, "/ws" | "/ready" | "/cluster.json" | "/invitation.json" | "/live.json") {
             let found = self.0.pages.file(path, headers);
-            return found.ok_or_else(|| say(StatusCode::NOT_FOUND, "there is nothing here"));
+            return found.ok_or_else(|| say(StatusCode::NOT_FOUND, "not found"));
         }
         // What pages ask of other servers, other sites' pages may not.
         let page = origins.page(headers, host).map_err(forbidden)?;
@@ -188,8 +188,8 @@ impl Door {
         let pass = uri.query().and_then(|query| query.strip_prefix("key="));
         let has_pass = || pass.is_some_and(|pass| self.0.passes.knows(pass, SystemTime::now()));
         if !is_here && !has_pass() {
-            let why = "a link to this is good for an hour; on the server's machine `chatty-server live` \
-                       prints a new one";
+            let why = "links to this page expire after an hour; run `chatty-server live` on the server to get \
+             a new one";
             return Err(say(StatusCode::FORBIDDEN, why));
         }
         let Some(live) = &self.0.live else { return Err(empty(StatusCode::NOT_FOUND)) };

@@ -19,8 +19,8 @@ pub(super) fn allow(clients: usize) {
     };
     if allowed < wanted {
         tracing::warn!(
-            "the system lets this process have {allowed} open files, so the page has room for {} clients \
-             and not for all that `sessions` allows; LimitNOFILE={wanted} in its systemd unit changes that",
+            "the limit of {allowed} open files allows only {} web clients, fewer than `sessions`; set \
+             LimitNOFILE={wanted} in the systemd unit",
             allowed.saturating_sub(OTHERS)
         );
     }

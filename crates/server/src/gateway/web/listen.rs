@@ -61,7 +61,7 @@ pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdLi
             accepted = listener.accept() => accepted,
             () = door.0.refuses.notified() => {
                 drop(listener);
-                tracing::info!("the page at {address} (TCP) is left to the other servers");
+                tracing::info!("stopped listening on {address} (TCP), so that browsers use the other servers");
                 while door.takes_clients().await.is_err() {
                     tokio::time::sleep(AGAIN).await;
                 }
@@ -73,14 +73,14 @@ pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdLi
         match accepted {
             Ok((stream, from)) => {
                 if let Err(error) = tune(&stream) {
-                    tracing::debug!(%from, "a connection went before it was taken: {error}");
+                    tracing::debug!(%from, "a connection closed before it was accepted: {error}");
                     continue;
                 }
                 tokio::spawn(door.clone().serve(stream, from));
             }
             Err(error) => {
                 // Too many open files, say: later there may be room.
-                tracing::debug!(%error, "a connection was not taken");
+                tracing::debug!(%error, "failed to accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -97,12 +97,14 @@ async fn listen(
     loop {
         match bound.and_then(TcpListener::from_std) {
             Ok(listener) => {
-                tracing::info!("the page is at {address} (TCP)");
+                tracing::info!("serving the web app on {address} (TCP)");
                 return listener;
             }
             Err(error) => {
                 if !told {
-                    tracing::warn!("no page at {address} (TCP): {error}; trying again");
+                    tracing::warn!(
+                        "cannot serve the web app on {address} (TCP): {error}; retrying"
+                    );
                     told = true;
                 }
             }

@@ -102,7 +102,7 @@ async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Sta
     let mut rooms = Vec::new();
     loop {
         let frame = from.next().await.map_err(|error| error.to_string())?;
-        let frame = frame.ok_or("it ended the session")?;
+        let frame = frame.ok_or("the server closed the session")?;
         match Item::decode(frame.kind, &frame.body) {
             Ok(Item::Status(mut status)) => {
                 rooms.append(&mut status.rooms);

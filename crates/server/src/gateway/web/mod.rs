@@ -149,7 +149,7 @@ impl Door {
     pub(crate) fn live_link(&self) -> Result<String, String> {
         let page = self.0.web.pages.first().filter(|_| !self.0.web.listen.is_empty());
         let page =
-            page.ok_or("this server has no page: [web] in server.toml says where it listens")?;
+            page.ok_or("this server does not serve the web app: set listen in the [web] section of server.toml")?;
         Ok(format!("{page}/live#{}", self.0.passes.issue(SystemTime::now())))
     }
 
@@ -179,8 +179,8 @@ impl Door {
                 drop((visit, here));
                 self.serve_program(stream, from).await;
             }
-            Ok(Err(why)) => tracing::debug!(%from, "no TLS: {why}"),
-            Err(_) => tracing::debug!(%from, "no TLS in time"),
+            Ok(Err(why)) => tracing::debug!(%from, "TLS handshake failed: {why}"),
+            Err(_) => tracing::debug!(%from, "TLS handshake timed out"),
         }
     }
 

@@ -41,7 +41,7 @@ impl Origins {
         headers: &'a HeaderMap,
         local: SocketAddr,
     ) -> Result<&'a str, String> {
-        let host = only(headers, HOST).ok_or("say in one `Host` header whom you ask")?;
+        let host = only(headers, HOST).ok_or("the request must have exactly one `Host` header")?;
         let name = host_of(host).to_ascii_lowercase();
         let local = local.ip().to_canonical();
         let is_local = name.trim_matches(['[', ']']).parse().is_ok_and(|ip: IpAddr| ip == local);
@@ -49,7 +49,7 @@ impl Origins {
             return Ok(host);
         }
         Err(format!(
-            "{} does not go by the name {name:?}; if it should, say so in its server.toml: [web], address",
+            "{} does not serve the host {name:?}; to allow it, set address in the [web] section of its server.toml",
             self.name
         ))
     }
@@ -76,8 +76,8 @@ impl Origins {
             return Ok(Some(page));
         }
         Err(format!(
-            "the page {page:?} is none of this cluster; if it is, name it in the server.toml of {}: page, \
-             in [[servers]]",
+            "the origin {page:?} does not belong to this cluster; to allow it, set it as page under \
+             [[servers]] in the server.toml of {}",
             self.name
         ))
     }

@@ -50,7 +50,10 @@ impl Pages {
         let files = match env::var_os(OTHER).filter(|folder| !folder.is_empty()) {
             None => FILES.iter().map(own).collect(),
             Some(folder) => read(Path::new(&folder)).unwrap_or_else(|error| {
-                tracing::error!("{OTHER} names no page: {}: {error}", folder.display());
+                tracing::error!(
+                    "{OTHER} is not a readable web app folder: {}: {error}",
+                    folder.display()
+                );
                 Vec::new()
             }),
         };
@@ -114,7 +117,7 @@ fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
 }
 
 fn unreadable(name: OsString) -> io::Error {
-    io::Error::other(format!("{} is no name of a file of a page", name.display()))
+    io::Error::other(format!("{} is not a valid UTF-8 file name", name.display()))
 }
 
 /// An answer in words.

@@ -48,7 +48,7 @@ where
         _ = write(&session, &mut to, &line) => closed(),
         () = session.is_over() => closed(),
         () = line.silence.is_too_long() => {
-            Ended::new(PROTOCOL, "nothing was heard of you for 10 seconds")
+            Ended::new(PROTOCOL, "timed out after 10 seconds without a response")
         }
     };
     // They are a pair.
@@ -144,7 +144,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
                 // The first is answered by the library.
                 Some(Ok(Message::Ping(_) | Message::Frame(_))) => {}
                 Some(Ok(Message::Text(_))) => {
-                    return Poll::Ready(Err(io::Error::other("only binary messages are taken")));
+                    return Poll::Ready(Err(io::Error::other("only binary messages are accepted")));
                 }
                 Some(Ok(Message::Close(_))) | None => return Poll::Ready(Ok(())),
                 Some(Err(error)) => return Poll::Ready(Err(in_words(error))),
@@ -160,7 +160,7 @@ fn in_words(error: Error) -> io::Error {
     match error {
         Error::Io(error) => error,
         Error::Capacity(_) => {
-            io::Error::other(format!("a message has {MESSAGE_BYTES_MAX} bytes at most"))
+            io::Error::other(format!("a message can have at most {MESSAGE_BYTES_MAX} bytes"))
         }
         error => io::Error::other(error.to_string()),
     }

@@ -75,7 +75,7 @@ impl Certificates {
         match shown {
             Ok(config) => self.change(|shown| shown.to_programs = Some(config)),
             // It served the endpoint a moment ago.
-            Err(why) => tracing::error!("programs find no TLS on TCP: {why}"),
+            Err(why) => tracing::error!("cannot offer TLS over TCP to native clients: {why}"),
         }
     }
 
@@ -88,9 +88,9 @@ impl Certificates {
         let goes_on = || {
             let is_shown = self.shown().to_browsers.is_some();
             if is_shown {
-                "the page goes on with the certificate it has"
+                "the web app keeps its current certificate"
             } else {
-                "the page has none"
+                "the web app has no certificate"
             }
         };
         let wrong = |what: String| format!("{what}; {}", goes_on());
@@ -106,7 +106,7 @@ impl Certificates {
             shown.validity = validity;
             shown.read = Some(read);
         });
-        Ok(Some("the page shows a new certificate".to_owned()))
+        Ok(Some("loaded a new certificate for the web app".to_owned()))
     }
 
     /// When the certificate for browsers is good, if there is one.
@@ -151,7 +151,7 @@ pub(super) fn chain(pem: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     let chain = CertificateDer::pem_slice_iter(pem.as_bytes()).collect::<Result<Vec<_>, _>>();
     match chain {
         Ok(chain) if !chain.is_empty() => Ok(chain),
-        _ => Err("there is no certificate in PEM form in it".to_owned()),
+        _ => Err("it contains no PEM certificate".to_owned()),
     }
 }
 
@@ -164,10 +164,10 @@ pub(super) fn certified(
     key: &str,
 ) -> Result<CertifiedKey, String> {
     let key = PrivateKeyDer::from_pem_slice(key.as_bytes())
-        .map_err(|_| "its key is no private key in PEM form".to_owned())?;
+        .map_err(|_| "its key is not a PEM private key".to_owned())?;
     CertifiedKey::from_der(chain, key, &provider()).map_err(|error| match error {
         Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => {
-            "the key does not belong to the certificate".to_owned()
+            "the key does not match the certificate".to_owned()
         }
         other => format!("TLS: {other}"),
     })

@@ -16,16 +16,16 @@ use crate::files;
 /// Why people elsewhere cannot open the page, if they cannot. What a proxy in front shows is its own.
 pub(crate) fn distrust(web: &Web) -> Option<String> {
     if web.listen.is_empty() {
-        return Some("it is off: name where it listens, in [web]".to_owned());
+        return Some("disabled: set listen in [web]".to_owned());
     }
     let is_near = web.listen.iter().all(|address| address.ip().is_loopback());
     let Some(certificate) = &web.certificate else {
-        let why = "browsers elsewhere cannot open it: [web] names no certificate that they trust";
+        let why = "browsers on other machines cannot open it: set certificate and key in [web]";
         return (!is_near).then(|| why.to_owned());
     };
     let file = certificate.chain.display();
     let Some(address) = &web.address else {
-        return Some("browsers do not trust it: name its address, in [web]".to_owned());
+        return Some("browsers do not trust it: set address in [web]".to_owned());
     };
     let read = [&certificate.chain, &certificate.key].map(|path| files::read(path));
     let why = match read {
@@ -54,12 +54,12 @@ fn judge(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), Str
         return Err("the certificate has expired".to_owned());
     }
     let (_, parsed) =
-        X509Certificate::from_der(leaf).map_err(|_| "it is no certificate".to_owned())?;
+        X509Certificate::from_der(leaf).map_err(|_| "it is not a certificate".to_owned())?;
     if parsed.issuer().as_raw() == parsed.subject().as_raw() {
-        return Err("the certificate is signed by itself, and not by an authority".to_owned());
+        return Err("the certificate is self-signed".to_owned());
     }
     if chain.len() == 1 {
-        let what = "the authority's own certificate is missing behind it; take fullchain.pem";
+        let what = "the intermediate certificate is missing; use fullchain.pem";
         return Err(what.to_owned());
     }
     Ok(())
@@ -114,12 +114,12 @@ mod tests {
         let (late, early) = (now + Duration::from_secs(7200), now - Duration::from_secs(7200));
         let bad = [
             (judge(&whole, &key, "https://other.example", now), "not for https://other.example"),
-            (judge(&whole, &own_key.serialize_pem(), PAGE, now), "key does not belong"),
+            (judge(&whole, &own_key.serialize_pem(), PAGE, now), "key does not match"),
             (judge(&whole, &key, PAGE, late), "has expired"),
             (judge(&whole, &key, PAGE, early), "not valid yet"),
-            (judge(&own, &own_key.serialize_pem(), PAGE, now), "signed by itself"),
-            (judge(&leaf, &key, PAGE, now), "take fullchain.pem"),
-            (judge("rubbish", &key, PAGE, now), "no certificate in PEM form"),
+            (judge(&own, &own_key.serialize_pem(), PAGE, now), "self-signed"),
+            (judge(&leaf, &key, PAGE, now), "use fullchain.pem"),
+            (judge("rubbish", &key, PAGE, now), "no PEM certificate"),
         ];
         for (judged, told) in bad {
             let why = judged.unwrap_err();
@@ -149,7 +149,7 @@ mod tests {
         assert_eq!([distrust(&whole), distrust(&web(&["127.0.0.1:7400"]))], [None, None]);
         let alone = Web { certificate: certificate(leaf.clone()), ..far.clone() };
         for (web, told) in
-            [(web(&[]), "it is off"), (far, "names no certificate"), (alone, "take fullchain.pem")]
+            [(web(&[]), "disabled"), (far, "set certificate and key"), (alone, "use fullchain.pem")]
         {
             let why = distrust(&web).unwrap();
             assert!(why.contains(told), "{told}: {why}");

@@ -57,13 +57,13 @@ fn accept(headers: &HeaderMap) -> Result<HeaderValue, &'static str> {
             .any(|value| value.trim().eq_ignore_ascii_case(wanted))
     };
     if !(has(CONNECTION, "upgrade") && has(UPGRADE, "websocket")) {
-        return Err("this is for WebSockets");
+        return Err("this endpoint requires a WebSocket upgrade");
     }
     if !has(SEC_WEBSOCKET_VERSION, "13") {
-        return Err("this server speaks version 13 of WebSockets");
+        return Err("this server requires WebSocket version 13");
     }
     if !has(SEC_WEBSOCKET_PROTOCOL, PROTOCOL) {
-        return Err("this server speaks the subprotocol chatty-c.1");
+        return Err("this server requires the subprotocol chatty-c.1");
     }
     let key = headers.get(SEC_WEBSOCKET_KEY).ok_or("the header Sec-WebSocket-Key is missing")?;
     let proof = digest(&SHA1_FOR_LEGACY_USE_ONLY, &[key.as_bytes(), MAGIC].concat());

@@ -200,9 +200,9 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
         close::reason(&why.expect("in time"))
     };
     let long = why(made.attach("s1").await, 65_537).await;
-    assert!(long.contains("65537 bytes announced, 65536 are allowed"), "{long}");
+    assert!(long.contains("65537 bytes exceeds the limit of 65536"), "{long}");
     let long = why(made.connect("s1").await, 524_289).await;
-    assert!(long.contains("524289 bytes announced, 65536 are allowed"), "{long}");
+    assert!(long.contains("524289 bytes exceeds the limit of 65536"), "{long}");
 
     // A cursor that names the runs of many years is no flood.
     let mut ann = made.connect("s1").await;
@@ -219,7 +219,7 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
     ann.say("lobby", "here").await;
     ann.find(|item| matches!(item, Item::Sent(_)).then_some(())).await;
     let long = why(ann, 65_537).await;
-    assert!(long.contains("65536 are allowed"), "{long}");
+    assert!(long.contains("exceeds the limit of 65536"), "{long}");
 
     // So many of these at once, whoever they are (they need not come in the order in which they were
     // announced); an ordinary attach takes no such place.
@@ -232,7 +232,7 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
     }
     let full = tokio::time::timeout(LIMIT, closed.join_next()).await.expect("in time");
     let full = close::reason(&full.unwrap().unwrap());
-    assert!(full.contains("too many long attaches at once; try again"), "{full}");
+    assert!(full.contains("too many large attach requests at once; try again"), "{full}");
     made.attach("s1").await;
     drop(held);
     stop(server).await;

@@ -184,7 +184,7 @@ async fn other_sites_get_no_socket_and_no_page_under_their_name() {
     let page = made.get("/", "").await;
     assert!(page.starts_with("HTTP/1.1 200") && page.contains("default-src 'none'"), "{page}");
     let refused = made.get("/", "Host: evil.example\r\n").await;
-    assert!(refused.contains("s1 does not go by the name \"evil.example\""), "{refused}");
+    assert!(refused.contains("s1 does not serve the host \"evil.example\""), "{refused}");
     stop(server).await;
 }
 
@@ -214,10 +214,10 @@ async fn whoever_breaks_the_rules_of_the_socket_or_falls_silent_is_told_why_and_
         silent,
         async { made.page().await.closed().await },
     );
-    assert!(text.contains("only binary messages are taken"), "{text}");
-    assert!(long.contains("a message has 65536 bytes at most"), "{long}");
-    assert!(silent.contains("nothing was heard of you"), "{silent}");
-    assert!(idle.contains("you asked nothing in time"), "{idle}");
+    assert!(text.contains("only binary messages are accepted"), "{text}");
+    assert!(long.contains("a message can have at most 65536 bytes"), "{long}");
+    assert!(silent.contains("timed out after 10 seconds"), "{silent}");
+    assert!(idle.contains("timed out waiting for the first request"), "{idle}");
     stop(server).await;
 }
 
@@ -345,7 +345,7 @@ async fn the_certificate_of_the_page_is_read_again_when_it_changes() {
 
     fs::write(config.with_file_name("page.key"), "rubbish").unwrap();
     let told = server.renewer.reload_now().await.unwrap_err();
-    assert!(told.contains("page.pem") && told.contains("goes on with the certificate"), "{told}");
+    assert!(told.contains("page.pem") && told.contains("keeps its current certificate"), "{told}");
     assert!(shows(&second).await);
     stop(server).await;
 }
