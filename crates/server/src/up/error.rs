@@ -81,7 +81,7 @@ pub enum UpError {
         log: PathBuf,
     },
     /// A server does not run or is not linked; which one was told before.
-    #[error("not all servers are ready and linked; see {}/NAME/log", servers.display())]
+    #[error("the cluster is not fully up; see {}/NAME/log", servers.display())]
     NotWhole {
         /// The folder of the servers' folders.
         servers: PathBuf,
