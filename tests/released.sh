@@ -363,6 +363,7 @@ pack "$work/programs" "$kept/$release/programs.tar.xz"
 if ((version >= $(sed -n 's/^SERVER_MINOR = //p' "$kept/obeys.txt"))); then
   {
     echo "SERVER_MINOR = $version"
-    core_source chat/features/mod.rs | sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
+    { core_source chat/register_kinds.rs 2>/dev/null || core_source chat/features/mod.rs; } |
+      sed -n '/^kept! {$/,/^}$/s/^    \(.* since [0-9]*\).*,$/\1/p'
   } >"$kept/obeys.txt"
 fi

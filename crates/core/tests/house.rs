@@ -159,6 +159,23 @@ fn no_modules_of_the_server_use_each_other_in_a_ring() {
 }
 
 #[test]
+fn room_state_and_access_control_do_not_import_the_layers_above_them() {
+    let layers = ["rooms", "access", "features", "sessions"];
+    let mut checked = 0;
+    for (file, text) in sources("core/src/chat").unwrap() {
+        let folder = file.split(['/', '.']).next().unwrap();
+        let layer = layers[..2].iter().position(|layer| *layer == folder);
+        let Some(layer) = layer.filter(|_| !file.ends_with("tests.rs")) else { continue };
+        for path in paths(&code(&text)).iter().filter(|path| path.contains('/')) {
+            let is_upward = path.split('/').any(|name| layers[layer + 1..].contains(&name));
+            assert!(!is_upward, "chat/{file} imports {path}");
+        }
+        checked += 1;
+    }
+    assert!(checked > 8, "only {checked} files were found");
+}
+
+#[test]
 fn a_ring_is_told_with_its_files() {
     let mut sources = [
         ("door.rs", ""),

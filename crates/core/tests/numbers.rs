@@ -7,7 +7,10 @@ use chatty_core::wire::frame::SERVER_MINOR;
 use sources::sources;
 
 /// Where those of features are listed.
-const LISTS: &str = include_str!("../src/chat/features/mod.rs");
+const LISTS: &str = concat!(
+    include_str!("../src/chat/features/mod.rs"),
+    include_str!("../src/chat/register_kinds.rs")
+);
 /// The newest version of servers that may be in use, and which features they obey: `tests/released.sh` writes it.
 const RELEASED: &str = include_str!("../../../tests/released/obeys.txt");
 /// Pages that name the newest versions.
@@ -121,12 +124,12 @@ const KEPT: Numbers = &[
 /// What stands under `ROOM` of these. Servers in use would not obey another one, and nothing would keep them out: what
 /// is new gets a number in [`KEPT`].
 const KEPT_OF_ROOMS: Numbers = &[
-    ("features/doors.rs DOOR", 1),
-    ("features/doors.rs LISTING", 2),
-    ("features/doors.rs WRITERS", 3),
-    ("features/names.rs NAME", 4),
-    ("features/names.rs DELETED", 5),
-    ("features/doors.rs FOUNDER", 6),
+    ("rooms/rules.rs DOOR", 1),
+    ("rooms/rules.rs LISTING", 2),
+    ("rooms/rules.rs WRITERS", 3),
+    ("rooms/rules.rs NAME", 4),
+    ("rooms/rules.rs DELETED", 5),
+    ("rooms/rules.rs FOUNDER", 6),
 ];
 
 /// What stands under `ACCOUNT`. The same holds here.
@@ -214,8 +217,7 @@ fn what_has_a_number_keeps_it_and_no_number_is_used_again() {
 fn a_feature_that_servers_in_use_lack_waits_for_a_newer_version() {
     let (version, obeyed) = RELEASED.split_once('\n').unwrap();
     let version: u16 = version.strip_prefix("SERVER_MINOR = ").unwrap().parse().unwrap();
-    // Behind `=>` stands what follows from a change.
-    let kept = lines("\nkept! {").filter_map(|line| line.strip_suffix(',')?.split(" => ").next());
+    let kept = lines("\nkept! {").filter_map(|line| line.strip_suffix(','));
     let kept: Vec<(&str, u16)> = kept
         .filter_map(|line| Some((line, line.rsplit_once(" since ")?.1.parse().ok()?)))
         .collect();

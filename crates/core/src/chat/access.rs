@@ -12,15 +12,16 @@
 mod denied;
 
 use crate::bugs::bug;
-use crate::chat::features::ban::Banned;
-use crate::chat::features::doors::{Door, Listing, Rules, Writers};
-use crate::chat::features::owner::owner;
-use crate::chat::features::{Refusal, let_in, quiet};
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::bans::Banned;
+use crate::chat::rooms::members;
+use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::rules::{Door, Listing, Rules, Writers};
 use crate::store::register::Membership;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
+use crate::chat::rooms::Refusal;
 pub(crate) use denied::{Denied, Left, Out, not_here, nowhere, unknown};
 
 /// How somebody stands with a room, the worst first.
@@ -189,7 +190,7 @@ pub(crate) fn judge(
         return Ok(());
     }
     // It may have become his room since.
-    let is_quiet = quiet::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
+    let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
     if is_quiet && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
     }
@@ -246,7 +247,7 @@ fn footing(
     door: Door,
     out: Option<&Out>,
 ) -> Footing {
-    let is_let_in = || door == Door::Invited && let_in::is_let_in(rooms, room, by);
+    let is_let_in = || door == Door::Invited && members::is_let_in(rooms, room, by);
     match out {
         Some(Out { ban: Some(_), .. }) => return Footing::Banned,
         Some(_) if is_let_in() => return Footing::LetIn,
@@ -303,7 +304,7 @@ pub(crate) fn glimpse(rooms: &Rooms, by: AccountId, room: RoomId) -> Glimpse {
         (Door::Open, Listing::Listed) => Glimpse::All,
         _ if rooms.is_member(room, by) || rooms.founder(room) == Some(by) => Glimpse::All,
         (Door::Invited, Listing::Listed) => Glimpse::Name,
-        (Door::Invited, Listing::Hidden) if let_in::is_let_in(rooms, room, by) => Glimpse::Name,
+        (Door::Invited, Listing::Hidden) if members::is_let_in(rooms, room, by) => Glimpse::Name,
         (_, Listing::Hidden) => Glimpse::Nothing,
     }
 }
@@ -312,6 +313,17 @@ pub(crate) fn glimpse(rooms: &Rooms, by: AccountId, room: RoomId) -> Glimpse {
 pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
     let Rules { door, listing, .. } = Rules::of(rooms, room);
     (door, listing) == (Door::Open, Listing::Listed)
+}
+
+/// Refuses a name that leads to `found` if the user may mean a private room instead.
+pub(crate) fn check_unambiguous(
+    rooms: &Rooms,
+    account: AccountId,
+    name: &str,
+    found: RoomId,
+) -> Result<(), Refusal> {
+    let may_see = |room| glimpse(rooms, account, room) != Glimpse::Nothing;
+    rooms.check_unambiguous(account, name, found, may_see)
 }
 
 #[cfg(test)]

@@ -7,8 +7,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::features::devices::KEPT as DEVICE;
-pub(super) use super::features::register::KEPT as ACCOUNT;
+pub(super) use super::register_kinds::ACCOUNT;
+use super::register_kinds::DEVICE;
 use super::rooms::Rooms;
 use crate::bugs::bug;
 use crate::store::register::{Register, RegisterKey};

@@ -8,15 +8,13 @@
 //! Each server tells a new link all that it knows, because the server that saw somebody may be gone. So words come late
 //! and more than once. Each says when somebody was seen there, and the latest place counts.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
-use serde::{Deserialize, Serialize};
-
 use super::Chat;
-use super::features::{ban, let_in};
 use super::latest_accounts::LatestAccounts;
-use crate::store::register::Register;
+use super::register_kinds::BANS;
+use super::rooms::bans::{BARRED_MS, Barred};
+use super::rooms::members;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::Word;
@@ -24,80 +22,11 @@ use crate::wire::frame::Word;
 /// The number of this [`Word`]. Its bytes are an `(AddressHash, u64)`: where somebody is, and since when, in unix
 /// milliseconds.
 pub(crate) const WORD: u16 = 4;
-/// How long a ban also holds for new accounts from the same address.
-const BARRED_MS: u64 = 86_400_000;
 
 /// Whether an address tells people apart. Those of the machine itself do not: many people share them.
 pub(crate) fn is_known(from: IpAddr) -> bool {
     let from = from.to_canonical();
     !from.is_loopback() && !from.is_unspecified()
-}
-
-/// What a ban says of new accounts. It stands in the ban's value behind the ban itself, as an `Option`, and
-/// is read here.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct Barred {
-    /// The address of the banned person.
-    address: AddressHash,
-    /// When he was banned, in unix milliseconds. Accounts made before that belong to other people.
-    since_ms: u64,
-}
-
-impl Barred {
-    /// Reads it from the value of a ban, where it follows the end and the reason; `None` if the ban is over or lifted.
-    fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
-        let (ban, _) =
-            postcard::take_from_bytes::<(Option<(u64, &str)>, Option<Self>)>(ban).ok()?;
-        let (Some((until_ms, _)), barred) = ban else { return None };
-        // 0: for good.
-        barred.filter(|_| until_ms == 0 || now_ms <= until_ms)
-    }
-
-    const fn is_on(&self, now_ms: u64) -> bool {
-        now_ms < self.since_ms.saturating_add(BARRED_MS)
-    }
-
-    fn holds(&self, now_ms: u64, address: AddressHash, account: AccountId) -> bool {
-        self.is_on(now_ms) && self.address == address && account.made_ms() >= self.since_ms
-    }
-}
-
-/// The addresses of banned people, by room. An index over the registers: each line from a new account is looked up
-/// here, and a room may have thousands of bans.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
-pub(super) struct Bars(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
-
-impl Bars {
-    /// Somebody's ban has changed in the registers.
-    pub(super) fn replace(
-        &mut self,
-        (room, account): (RoomId, AccountId),
-        before: Option<&Register>,
-        now: &Register,
-    ) {
-        if let Some(from) = before.and_then(address_of)
-            && let Some(accounts) = self.0.get_mut(&(room, from))
-        {
-            accounts.remove(&account);
-            if accounts.is_empty() {
-                self.0.remove(&(room, from));
-            }
-        }
-        if let Some(from) = address_of(now) {
-            self.0.entry((room, from)).or_default().insert(account);
-        }
-    }
-
-    /// Who was banned from a room and came from there.
-    fn of(&self, room: RoomId, from: AddressHash) -> impl Iterator<Item = AccountId> + '_ {
-        self.0.get(&(room, from)).into_iter().flatten().copied()
-    }
-}
-
-/// The address in a ban. Whether the ban is over is checked later, when somebody new comes from there.
-fn address_of(ban: &Register) -> Option<AddressHash> {
-    let Register::Feature { value, .. } = ban else { return None };
-    Barred::read(value, 0).map(|barred| barred.address)
 }
 
 /// Where each account was last seen.
@@ -146,7 +75,7 @@ impl Chat {
     /// Where a longer ban takes the place of a short one, accounts made since the first one stay out.
     pub(crate) fn bar(&self, now_ms: u64, (room, account): (RoomId, AccountId)) -> Option<Barred> {
         let now = self.addresses.of(account).map(|address| Barred { address, since_ms: now_ms });
-        let kept = self.rooms.feature(ban::KEPT, room, account.bits());
+        let kept = self.rooms.feature(BANS, room, account.bits());
         let before = kept.and_then(|(value, _)| Barred::read(value, now_ms));
         let is_there = |before: &Barred| now.is_none_or(|now| now.address == before.address);
         before.filter(|before| before.is_on(now_ms) && is_there(before)).or(now)
@@ -156,7 +85,7 @@ impl Chat {
     /// in, he is not.
     pub(crate) fn is_barred(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
         self.barred_since(now_ms, room, account).is_some()
-            && !let_in::was_let_in(&self.rooms, room, account)
+            && !members::was_let_in(&self.rooms, room, account)
     }
 
     /// When the ban was made that would keep him out if no op had let him in, in unix milliseconds.
@@ -172,7 +101,7 @@ impl Chat {
         }
         let address = self.addresses.of(account)?;
         let bans = self.rooms.bars.of(room, address).filter_map(|banned| {
-            let (value, _) = self.rooms.feature(ban::KEPT, room, banned.bits())?;
+            let (value, _) = self.rooms.feature(BANS, room, banned.bits())?;
             Barred::read(value, now_ms)
         });
         let held = bans.filter(|barred| barred.holds(now_ms, address, account));
@@ -184,7 +113,8 @@ impl Chat {
 mod tests {
     use super::*;
     use crate::chat::rooms::Rooms;
-    use crate::store::register::RegisterKey;
+    use crate::chat::rooms::bans::Bars;
+    use crate::store::register::{Register, RegisterKey};
     use crate::types::event::Merge;
     use crate::types::time::Key;
     use crate::types::token::TokenKey;
@@ -221,7 +151,7 @@ mod tests {
             let value = postcard::to_allocvec(&(until, until.map(|_| barred))).unwrap();
             let key = Key { seq, ..Key::MIN };
             let value = Register::Feature { key, merge: Merge::Last, value, by: pat };
-            rooms.write_for_tests(RegisterKey::Feature(ban::KEPT, room, pat.bits()), value);
+            rooms.write_for_tests(RegisterKey::Feature(BANS, room, pat.bits()), value);
             rooms.bars.of(room, barred.address).collect::<Vec<_>>()
         };
         assert_eq!(write(2, Some((0, "spam"))), [pat]);

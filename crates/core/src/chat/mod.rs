@@ -14,6 +14,7 @@ mod listeners;
 pub(crate) mod marks;
 mod names;
 pub mod presence;
+mod register_kinds;
 pub(crate) mod retention;
 pub mod rooms;
 pub(crate) mod sessions;

@@ -8,17 +8,20 @@
 //! - `inside.rs`: who is in a room and who founded it, where bans and handing over count, too
 //! - `simulated.rs`: what only simulations look at
 
+pub(crate) mod bans;
 mod called;
 mod inside;
+pub(crate) mod members;
+pub(crate) mod ownership;
+pub(crate) mod rules;
 #[cfg(any(test, feature = "models"))]
 mod simulated;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::accounts::ACCOUNT;
-use super::addresses::Bars;
-use super::features::{ban, doors, owner};
 use super::names::Names;
+use super::register_kinds::{BANS, OWNER, ROOM};
 use crate::bugs::bug;
 use crate::store::register::{Membership, Register, RegisterKey, write_of};
 use crate::store::{Loaded, Sum};
@@ -27,9 +30,14 @@ use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
+use crate::wire::session::Why;
+use bans::Bars;
 use called::Called;
 pub use called::Meant;
 pub(crate) use called::Naming;
+
+/// Why a request is refused: a code for programs, and a text that says what to do.
+pub(crate) type Refusal = (Why, String);
 
 /// Shared state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
@@ -137,12 +145,12 @@ impl Rooms {
         let mut applied = Applied::default();
         match (key, value) {
             (RegisterKey::Member(room, account), _) => self.place(room, account),
-            (RegisterKey::Feature(ban::KEPT, room, account), _) => {
+            (RegisterKey::Feature(BANS, room, account), _) => {
                 let account = AccountId::new(account);
                 self.place(room, account);
                 self.bars.replace((room, account), before, value);
             }
-            (RegisterKey::Feature(owner::KEPT, ..), _) => self.owner = owner::granted_to(self),
+            (RegisterKey::Feature(OWNER, ..), _) => self.owner = ownership::granted_to(self),
             (RegisterKey::Room(room), Register::Room { founder, .. }) => {
                 match before {
                     Some(Register::Room { founder, .. }) => {
@@ -156,7 +164,7 @@ impl Rooms {
                 *self.founded.entry(*founder).or_insert(0) += 1;
                 applied.called = self.call_room(room);
             }
-            (RegisterKey::Feature(doors::KEPT, room, about), _) => {
+            (RegisterKey::Feature(ROOM, room, about), _) => {
                 applied.called = self.call_anew(room, about);
             }
             (RegisterKey::Direct(room), Register::Direct { low, high }) => {

@@ -1,9 +1,9 @@
 //! What somebody is told when he may not do something: no more than he may know of the room.
 
 use super::{Deed, Footing};
-use crate::chat::features::Refusal;
-use crate::chat::features::doors::{Door, Writers};
+use crate::chat::rooms::Refusal;
 use crate::chat::rooms::Rooms;
+use crate::chat::rooms::rules::{Door, Writers};
 use crate::types::id::{RoomId, Slot};
 use crate::wire::session::Why;
 

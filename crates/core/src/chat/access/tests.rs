@@ -1,7 +1,7 @@
 //! Who may do what, by rooms in which somebody stands on each footing.
 
 use super::*;
-use crate::chat::features::{ban, doors};
+use crate::chat::features::{ban, doors, let_in};
 use crate::store::register::{Register, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::time::Key;

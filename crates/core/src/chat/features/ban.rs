@@ -11,13 +11,11 @@ use super::kick::{check_kickable, kick};
 use super::let_in::is_let_in;
 use super::whom::Whom;
 use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
-use crate::bugs::bug;
 use crate::chat::access::{Deed, out_of};
-use crate::chat::rooms::Rooms;
+pub(crate) use crate::chat::rooms::bans::Banned;
 use crate::store::register::{Membership, RegisterKey};
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
-use crate::types::time::Key;
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
 /// The number of its changes, each under the account that it is about.
@@ -48,45 +46,6 @@ pub enum Sentence {
     },
     /// He may come again.
     Lifted,
-}
-
-/// A ban, which may be over by now.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Banned {
-    /// Unix milliseconds; 0: for good.
-    pub(crate) until_ms: u64,
-    pub(crate) reason: String,
-    /// Who says so.
-    pub(crate) by: AccountId,
-}
-
-impl Banned {
-    /// Somebody's ban; `None` if there is none, or it was lifted.
-    pub(crate) fn of(rooms: &Rooms, (room, account): (RoomId, AccountId)) -> Option<Self> {
-        let (value, by) = rooms.feature(KEPT, room, account.bits())?;
-        // Behind it is what the ban says of new accounts from the same address.
-        let (kept, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
-        let (until_ms, reason) = kept?;
-        Some(Self { until_ms, reason, by })
-    }
-
-    pub(crate) const fn is_over(&self, now_ms: u64) -> bool {
-        self.until_ms > 0 && now_ms > self.until_ms
-    }
-}
-
-/// Whether a ban undoes a membership that began with this event. Only a join after the ban's end counts.
-pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
-    if bug!(BanLosesToJoin) {
-        return false;
-    }
-    match Banned::of(rooms, whose) {
-        Some(ban) => !ban.is_over(joined.hlc.ms()),
-        None => {
-            let lifted = rooms.winner(&RegisterKey::Feature(KEPT, whose.0, whose.1.bits()));
-            lifted.is_some_and(|lifted| joined < lifted)
-        }
-    }
 }
 
 impl Feature for Ban {

@@ -6,22 +6,17 @@ use serde::{Deserialize, Serialize};
 
 use super::kept::ROOM;
 use super::{After, Ask, Effect, Feature, Refusal, Tell, Turn, cost, names};
-use crate::bugs::bug;
 use crate::chat::access::Deed;
 use crate::chat::rooms::Rooms;
+pub(crate) use crate::chat::rooms::rules::{DOOR, FOUNDER};
+pub use crate::chat::rooms::rules::{Door, Listing, Rules, Writers};
+use crate::chat::rooms::rules::{LISTING, WRITERS, read};
 use crate::store::register::RegisterKey;
 use crate::types::event::Merge;
-use crate::types::id::{AccountId, RoomId};
+use crate::types::id::RoomId;
 
 /// The number of all changes of a room itself, each under what it is about.
 pub(crate) const KEPT: u16 = ROOM;
-pub(super) const DOOR: u128 = 1;
-const LISTING: u128 = 2;
-const WRITERS: u128 = 3;
-// 4 and 5 are its names, and that it was deleted: see `names.rs`.
-/// To whom it was handed over: see `hand_over.rs`.
-pub(crate) const FOUNDER: u128 = 6;
-
 /// Says how a room is. What is not said stays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetRoom {
@@ -33,88 +28,6 @@ pub struct SetRoom {
     pub listing: Option<Listing>,
     /// Who may write.
     pub writers: Option<Writers>,
-}
-
-/// Who may come into a room.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum Door {
-    /// Anybody.
-    #[default]
-    Open,
-    /// Whoever is let in. Nobody else learns anything of the room.
-    Invited,
-}
-
-/// Who learns that a room is there.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Listing {
-    /// Everybody: the list of rooms shows it. Of a closed room it shows only the name.
-    Listed,
-    /// Its members. If the room is open, also anybody who knows its name.
-    Hidden,
-}
-
-/// Who may write in a room, among those who may be in it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum Writers {
-    /// Everybody.
-    #[default]
-    All,
-    /// Members.
-    Members,
-    /// Whoever has registered his name, and the ops.
-    Registered,
-    /// The founder and the ops.
-    Ops,
-}
-
-/// How a room is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Rules {
-    /// Who may come in.
-    pub door: Door,
-    /// Who learns that it is there. Unless somebody has set this, an open room is listed and a closed one is hidden.
-    pub listing: Listing,
-    /// Who may write.
-    pub writers: Writers,
-}
-
-impl Default for Rules {
-    fn default() -> Self {
-        let (door, writers) = (Door::default(), Writers::default());
-        Self { door, listing: Listing::Listed, writers }
-    }
-}
-
-impl Rules {
-    /// The rules of a room. A value that this version cannot read counts as the strictest one.
-    ///
-    /// The id of a private group closes it until somebody opens it. So it is closed even if the server that makes it
-    /// dies when the others have heard only that the room exists.
-    pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
-        let is_shut = room.is_group() && !bug!(GroupsBeginOpen);
-        let mut door = if is_shut { Door::Invited } else { Door::Open };
-        let (mut listing, mut writers) = (None, Writers::All);
-        for (about, value, _) in rooms.features(KEPT, room) {
-            match about {
-                DOOR => door = read(value).unwrap_or(Door::Invited),
-                LISTING => listing = Some(read(value).unwrap_or(Listing::Hidden)),
-                WRITERS => writers = read(value).unwrap_or(Writers::Ops),
-                _ => {}
-            }
-        }
-        let unsaid = if door == Door::Open { Listing::Listed } else { Listing::Hidden };
-        Self { door, listing: listing.unwrap_or(unsaid), writers }
-    }
-}
-
-fn read<T: DeserializeOwned>(value: &[u8]) -> Option<T> {
-    postcard::from_bytes(value).ok()
-}
-
-/// To whom a room was handed over last.
-pub(crate) fn handed_to(rooms: &Rooms, room: RoomId) -> Option<AccountId> {
-    read(rooms.feature(KEPT, room, FOUNDER)?.0)
 }
 
 /// How a room is; told to whoever watches it, at first and on each change, and to whoever is let in.

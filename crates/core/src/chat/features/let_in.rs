@@ -9,8 +9,7 @@ use super::settings::ignores;
 use super::whom::Whom;
 use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::chat::access::Deed;
-use crate::chat::rooms::Rooms;
-use crate::store::register::RegisterKey;
+pub(crate) use crate::chat::rooms::members::{is_let_in, was_let_in};
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
@@ -27,18 +26,6 @@ pub struct LetIn {
     pub room: RoomId,
     /// Whom.
     pub whom: Whom,
-}
-
-/// Whether somebody was ever let in.
-pub(crate) fn was_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    rooms.feature(KEPT, room, account.bits()).is_some()
-}
-
-/// Whether somebody was let in after he was last in the room.
-pub(crate) fn is_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let invited = rooms.winner(&RegisterKey::Feature(KEPT, room, account.bits()));
-    let was_in = rooms.membership(room, account).map(|(key, _)| key);
-    invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))
 }
 
 impl Feature for LetIn {

@@ -62,6 +62,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::Chat;
+use super::register_kinds as kept;
+#[cfg(any(test, feature = "kit"))]
+pub use super::register_kinds::LATER;
+pub use super::register_kinds::SINCE;
+pub(crate) use super::rooms::Refusal;
 pub(crate) use super::sessions::after::After;
 pub(crate) use super::sessions::turn::Turn;
 pub use history::History;
@@ -75,11 +80,10 @@ pub use rooms::ListRooms;
 pub use topic::{Topic, TopicLine};
 pub use who::Who;
 
-use crate::store::Since;
 use crate::types::event;
 use crate::types::id::{AccountId, Mid, RequestId, RoomId};
 use crate::types::written;
-use crate::wire::session::{Asked, Fact, NICK_CHARS_MAX, ROOM_CHARS_MAX, Request, Why};
+use crate::wire::session::{Asked, Fact, NICK_CHARS_MAX, ROOM_CHARS_MAX, Request};
 use crate::wire::{DecodeError, Raw, Wire};
 
 macro_rules! features {
@@ -228,52 +232,23 @@ told! {
     28 => quiet::ReadOnlyStatus,
 }
 
-macro_rules! kept {
-    ($($name:ident = $number:literal since $since:literal $(=> $changed:path)?,)*) => {
-        /// The numbers under which features keep things on disks. No number is ever used again.
-        mod kept {
-            $(pub(super) const $name: u16 = $number;)*
-        }
-
-        /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that obeys what a feature keeps. Nobody can
-        /// use the feature until all servers have that version, and after its first use older ones are kept out.
-        pub const SINCE: Since = Since(&[
-            $((kept::$name, $since),)*
-            #[cfg(any(test, feature = "kit"))]
-            (LATER, crate::wire::frame::SERVER_MINOR + 1),
-        ]);
-
-        /// Does what follows from a change.
-        fn changed(after: &mut After<'_>) {
-            match after.change.feature {
-                $($(kept::$name => $changed(after),)?)*
-                _ => {}
-            }
-        }
-    };
-}
-kept! {
-    // Name, number, the first `SERVER_MINOR` that obeys it, and what follows from a change, if anything does.
-    PINS = 1 since 3 => pins::changed,
-    SETTINGS = 2 since 3 => settings::changed,
-    ROOM = 3 since 3 => doors::changed,
-    BANS = 4 since 3 => ban::changed,
-    QUIET = 5 since 3 => quiet::changed,
-    INVITED = 6 since 3 => let_in::changed,
-    // 7 was never used.
-    ACCOUNT = 8 since 3 => register::changed,
-    DEVICE = 9 since 3 => devices::changed,
-    OWNER = 10 since 3 => owner::changed,
-    INVITATION = 11 since 3,
-    USED = 12 since 3 => invite::used,
-    SUSPENDED = 13 since 3 => suspend::changed,
-    READ = 14 since 3,
-    REVOKED = 15 since 4,
-    REVOKED_BEFORE = 16 since 4,
-    CHAT_NAME = 17 since 4 => chat_name::changed,
-    RESET_LINK = 20 since 4,
-    RESET_CLAIM = 21 since 4,
-    RESET_RECORD = 22 since 4,
+/// Passes a committed change to the feature that owns its register, if that feature reacts to changes.
+fn changed(after: &mut After<'_>) {
+    match after.change.feature {
+        kept::PINS => pins::changed(after),
+        kept::SETTINGS => settings::changed(after),
+        kept::ROOM => doors::changed(after),
+        kept::BANS => ban::changed(after),
+        kept::QUIET => quiet::changed(after),
+        kept::INVITED => let_in::changed(after),
+        kept::ACCOUNT => register::changed(after),
+        kept::DEVICE => devices::changed(after),
+        kept::OWNER => owner::changed(after),
+        kept::USED => invite::used(after),
+        kept::SUSPENDED => suspend::changed(after),
+        kept::CHAT_NAME => chat_name::changed(after),
+        _ => {}
+    }
 }
 
 macro_rules! follow_up {
@@ -323,13 +298,6 @@ pub(crate) fn own_sight(chat: &Chat, account: AccountId) -> Vec<Fact> {
     }
     sight
 }
-
-/// What a feature of the next release would keep, for tests.
-#[cfg(any(test, feature = "kit"))]
-pub const LATER: u16 = u16::MAX;
-
-/// Why something is not done: for programs, and in words that say what to do.
-pub(crate) type Refusal = (Why, String);
 
 /// Something that can be asked.
 pub(crate) trait Ask {

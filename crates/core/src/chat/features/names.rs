@@ -15,21 +15,15 @@ use super::doors;
 use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::bugs::bug;
 use crate::chat::access::Deed;
+pub(crate) use crate::chat::rooms::rules::{DELETED, about, is_name};
 use crate::store::register::RegisterKey;
 use crate::types::event::{Merge, Rank, RoomCreate};
-use crate::types::first_sixteen;
 use crate::types::id::RoomId;
 use crate::types::name::{composed, fold};
 use crate::wire::session::{Why, check_room};
 
 /// The number of its changes: they stand beside those of how a room is.
 pub(crate) const KEPT: u16 = doors::KEPT;
-/// What says that a room was deleted, and up to which unix millisecond its messages went with it.
-pub(crate) const DELETED: u128 = 5;
-/// Marks a name; the bits above these say which one.
-const NAME: u128 = 4;
-const NAME_BITS: u128 = 0xffff_ffff;
-
 /// The most names that a room may ever have had besides the one that its founder gave it.
 pub const NAMES_MAX: usize = 64;
 /// What people in a room are told when it is deleted, as the reason why they are out.
@@ -79,17 +73,6 @@ impl Feature for MakeRoom {
 
 impl Feature for FindRoom {
     const EFFECT: Effect = Effect::Reads;
-}
-
-/// Whether something that is kept about a room is a name of it.
-pub(crate) const fn is_name(about: u128) -> bool {
-    about & NAME_BITS == NAME
-}
-
-/// What a name is kept under: the same for all its spellings.
-pub(crate) fn about(name: &str) -> u128 {
-    let bits = first_sixteen(&blake3::hash(fold(name).as_bytes()));
-    (bits & !NAME_BITS) | NAME
 }
 
 /// The room that is called so now.

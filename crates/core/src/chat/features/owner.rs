@@ -4,20 +4,20 @@
 //! who opened one. If two people open it at the same moment at two servers, the register merges so that the first has
 //! it everywhere. Nobody is told that he owns the cluster while an earlier opening can still turn up.
 
-use std::collections::BTreeSet;
-
 use serde::{Deserialize, Serialize};
 
 use super::doors::{Door, Rules};
 use super::kept::OWNER;
 use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::chat::rooms::Rooms;
+pub(crate) use crate::chat::rooms::ownership::owned_since;
+pub use crate::chat::rooms::ownership::owner;
+use crate::chat::rooms::ownership::{Grant, newest, owners};
 use crate::store::register::RegisterKey;
 use crate::types::event::{Merge, Rank};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::link::{Pass, SECRET_BYTES_MAX};
 use crate::types::secret::Secret;
-use crate::types::time::Key;
 use crate::wire::session::Why;
 
 /// The number of its changes.
@@ -40,53 +40,6 @@ pub struct Own {
 
 impl Feature for Own {
     const EFFECT: Effect = Effect::Changes;
-}
-
-/// Somebody became owner. It is kept under the link, or for a hand-over under a number of its own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Grant {
-    /// When the link was made, or the cluster handed over, in unix milliseconds: the newest grant counts.
-    since_ms: u64,
-    account: AccountId,
-}
-
-/// All grants there ever were, with what each is about.
-fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
-    let kept = rooms.features(KEPT, RoomId::cluster());
-    kept.filter_map(|(about, value, _)| {
-        let grant: Grant = postcard::from_bytes(value).ok()?;
-        Some((about, grant))
-    })
-}
-
-/// The grant that counts.
-fn newest(rooms: &Rooms) -> Option<(u128, Grant)> {
-    grants(rooms).max_by_key(|(about, grant)| (grant.since_ms, *about))
-}
-
-/// Who owns the cluster, and everybody who ever did.
-fn owners(rooms: &Rooms) -> BTreeSet<AccountId> {
-    grants(rooms).map(|(_, grant)| grant.account).collect()
-}
-
-/// Who owns the cluster, if anybody does.
-pub const fn owner(rooms: &Rooms) -> Option<AccountId> {
-    rooms.owner
-}
-
-/// The same, worked out from all the registers.
-pub(crate) fn granted_to(rooms: &Rooms) -> Option<AccountId> {
-    newest(rooms).map(|(_, grant)| grant.account)
-}
-
-/// The owner, and the event since which they have owned the cluster without interruption.
-pub(super) fn owned_since(rooms: &Rooms) -> Option<(AccountId, Key)> {
-    let owner = owner(rooms)?;
-    let of_others = grants(rooms).filter(|(_, grant)| grant.account != owner);
-    let interrupted = of_others.map(|(about, grant)| (grant.since_ms, about)).max();
-    let since = grants(rooms).filter(|(about, grant)| Some((grant.since_ms, *about)) > interrupted);
-    let event = |(about, _)| rooms.made_by(&RegisterKey::Feature(KEPT, RoomId::cluster(), about));
-    Some((owner, since.filter_map(event).min()?))
 }
 
 /// What somebody may do for the whole cluster: [`Rank::Founder`] owns it, [`Rank::Op`] invites people to it.

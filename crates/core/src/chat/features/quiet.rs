@@ -7,7 +7,7 @@ use super::settings::Switch;
 use super::whom::Whom;
 use super::{After, Ask, Effect, Feature, Refusal, Tell, Text, Turn, cost};
 use crate::chat::access::{Deed, is_founder};
-use crate::chat::rooms::Rooms;
+pub(crate) use crate::chat::rooms::members::is_quiet;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
@@ -68,13 +68,6 @@ impl Ask for GetReadOnly {
         turn.done();
         Ok(())
     }
-}
-
-/// Whether somebody may read there, and not write.
-pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
-    let kept = rooms.feature(KEPT, room, account.bits());
-    // If this version cannot read the value, he may not write.
-    kept.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
 }
 
 impl Feature for Quiet {

@@ -3,16 +3,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::kept::ACCOUNT;
 use super::{After, Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::chat::sessions::accounts::Proved;
 use crate::chat::sessions::claims::Taken;
 use crate::io::PasswordWork;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
 use crate::wire::session::{Why, check_nick};
-
-/// The number of its changes.
-pub(crate) const KEPT: u16 = ACCOUNT;
 
 /// The most bytes that a device's name may have.
 pub const DEVICE_BYTES_MAX: usize = 100;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::kept::SETTINGS;
 use super::{After, Ask, Effect, Feature, Refusal, Tell, Text, Turn, cost};
 use crate::chat::rooms::Rooms;
+pub use crate::chat::rooms::members::Switch;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::{first_sixteen, written};
@@ -38,15 +39,6 @@ pub enum Setting {
     Ignored(AccountId),
     /// A line with this word calls the account, as a line with its name does.
     Word(String),
-}
-
-/// On or off.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Switch {
-    /// Made.
-    On,
-    /// Taken back.
-    Off,
 }
 
 impl Feature for Set {

@@ -19,7 +19,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
 use super::Rooms;
-use crate::chat::features::names::{DELETED, KEPT, is_name};
+use super::rules::{DELETED, is_name};
+use crate::chat::register_kinds as kinds;
 use crate::store::register::{Register, RegisterKey};
 use crate::types::id::RoomId;
 use crate::types::name::fold;
@@ -257,7 +258,8 @@ impl Rooms {
     fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
         let founded = self.registers.get(&RegisterKey::Room(room));
         let Some(Register::Room { key, name, .. }) = founded else { return Vec::new() };
-        let all = RegisterKey::Feature(KEPT, room, 0)..=RegisterKey::Feature(KEPT, room, u128::MAX);
+        let all = RegisterKey::Feature(kinds::ROOM, room, 0)
+            ..=RegisterKey::Feature(kinds::ROOM, room, u128::MAX);
         let given =
             self.registers.range(all).filter_map(|(register, value)| match (register, value) {
                 (RegisterKey::Feature(_, _, about), Register::Feature { key, value, .. })
@@ -286,7 +288,7 @@ impl Rooms {
 
     /// When a room was deleted, and up to which unix millisecond its messages went with it.
     fn deletion(&self, room: RoomId) -> Option<(Key, u64)> {
-        match self.registers.get(&RegisterKey::Feature(KEPT, room, DELETED))? {
+        match self.registers.get(&RegisterKey::Feature(kinds::ROOM, room, DELETED))? {
             Register::Feature { key, value, .. } => {
                 Some((*key, postcard::from_bytes(value).unwrap_or_default()))
             }

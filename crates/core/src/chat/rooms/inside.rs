@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::Rooms;
-use crate::chat::features::{ban, doors, owner, suspend};
+use super::{Rooms, bans, rules};
+use crate::chat::register_kinds as kinds;
 use crate::store::register::{Membership, Register, RegisterKey};
 use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
@@ -16,7 +16,7 @@ impl Rooms {
         let member = self.registers.get(&RegisterKey::Member(room, account));
         let Some(Register::Member { key, state }) = member else { return };
         let is_in = *state == Membership::Joined
-            && !ban::undoes(self, (room, account), *key)
+            && !bans::undoes(self, (room, account), *key)
             && !self.is_deleted(room);
         let members = self.members.entry(room).or_default();
         let memberships = self.memberships.entry(account).or_default();
@@ -31,7 +31,7 @@ impl Rooms {
 
     /// Whose a room is: who made it first, or to whom it was handed over last.
     pub fn founder(&self, room: RoomId) -> Option<AccountId> {
-        doors::handed_to(self, room).or_else(|| self.maker(room))
+        rules::handed_to(self, room).or_else(|| self.maker(room))
     }
 
     /// Who made a room.
@@ -50,7 +50,7 @@ impl Rooms {
         let least = RegisterKey::Member(room, AccountId::new(0));
         let members =
             self.registers.range(least..=RegisterKey::Member(room, AccountId::new(u128::MAX)));
-        let features = [doors::KEPT, ban::KEPT, suspend::KEPT, owner::KEPT];
+        let features = [kinds::ROOM, kinds::BANS, kinds::SUSPENDED, kinds::OWNER];
         let kept = features.into_iter().flat_map(|feature| {
             let all = RegisterKey::Feature(feature, room, 0)
                 ..=RegisterKey::Feature(feature, room, u128::MAX);
@@ -73,7 +73,6 @@ impl Rooms {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::chat::features::invite;
     use crate::types::event::{Merge, Rank};
     use crate::types::id::Origin;
     use crate::types::time::Hlc;
@@ -91,7 +90,7 @@ mod tests {
         let value = until_ms.map(|until_ms| (until_ms, "spam"));
         let value = postcard::to_allocvec(&value).unwrap();
         let value = Register::Feature { key: key(at), merge: Merge::Last, value, by: ANN };
-        (RegisterKey::Feature(ban::KEPT, ROOM, BOB.bits()), value)
+        (RegisterKey::Feature(kinds::BANS, ROOM, BOB.bits()), value)
     }
 
     fn join(at: u64) -> (RegisterKey, Register) {
@@ -131,7 +130,7 @@ mod tests {
         assert_eq!([ANN, BOB].map(|who| rooms.rank(ROOM, who)), [Rank::Founder, Rank::Member]);
         let value = postcard::to_allocvec(&BOB).unwrap();
         let handed = Register::Feature { key: key(2), merge: Merge::Last, value, by: ANN };
-        rooms.write(RegisterKey::Feature(doors::KEPT, ROOM, doors::FOUNDER), handed);
+        rooms.write(RegisterKey::Feature(kinds::ROOM, ROOM, rules::FOUNDER), handed);
         assert_eq!([ANN, BOB].map(|who| rooms.rank(ROOM, who)), [Rank::Op, Rank::Founder]);
         let member = Register::Role { key: key(3), rank: Rank::Member };
         rooms.write(RegisterKey::Role(ROOM, ANN), member);
@@ -175,7 +174,7 @@ mod tests {
     #[test]
     fn a_suspension_and_another_owner_change_who_may_read_and_an_invitation_does_not() {
         let mut rooms = Rooms::default();
-        for (feature, at) in [(suspend::KEPT, 3_u64), (owner::KEPT, 4), (invite::USES, 5)] {
+        for (feature, at) in [(kinds::SUSPENDED, 3_u64), (kinds::OWNER, 4), (kinds::USED, 5)] {
             let key = Key { origin: Origin::new(at.into()), ..key(at) };
             let value = Register::Feature { key, merge: Merge::Last, value: Vec::new(), by: ANN };
             rooms.write(RegisterKey::Feature(feature, RoomId::cluster(), BOB.bits()), value);

@@ -37,7 +37,7 @@ impl Chat {
             Some(_) => NOWHERE,
             None => {
                 let room = self.room_of(node, id, name)?;
-                self.rooms.check_unambiguous(self.sessions.account(id), name, room)?;
+                access::check_unambiguous(&self.rooms, self.sessions.account(id), name, room)?;
                 room
             }
         };

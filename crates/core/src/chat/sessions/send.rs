@@ -16,10 +16,10 @@ use super::recent::{Known, Recall};
 use super::refuse::{No, busy, refusal};
 use super::waits::Waiter;
 use crate::bugs::bug;
-use crate::chat::Chat;
 use crate::chat::features::Refusal;
 use crate::chat::features::doors::{Door, Rules};
 use crate::chat::rooms::Naming;
+use crate::chat::{Chat, access};
 use crate::node::Node;
 use crate::store::is_below_floor;
 use crate::types::event::{Besides, Body, Direct, Identity, Msg};
@@ -207,7 +207,7 @@ impl Chat {
             let (by_id, name) = id_and_name(said);
             if by_id.is_none() {
                 let account = self.sessions.account(id);
-                self.rooms.check_unambiguous(account, name, room).map_err(refused)?;
+                access::check_unambiguous(&self.rooms, account, name, room).map_err(refused)?;
             }
             // Whoever was put out says nothing new there. What he said before stands, also when he says it again.
             self.check_saying(node, now, (id, request), (room, name))?;

@@ -12,11 +12,9 @@
 
 use super::{Claim, Holds, NOW, mark};
 use crate::bugs::bug;
-use crate::chat::access::{self, Glimpse};
-use crate::chat::features::doors::{Door, Rules};
-use crate::chat::features::names::{DELETED, KEPT, about};
-use crate::chat::features::{Refusal, ban};
-use crate::chat::rooms::Rooms;
+use crate::chat::register_kinds as kinds;
+use crate::chat::rooms::rules::{DELETED, Door, Rules, about};
+use crate::chat::rooms::{Refusal, Rooms, bans};
 use crate::store::register::Membership;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::name::fold;
@@ -45,7 +43,8 @@ impl Rooms {
             return Ok(());
         }
         // The cluster's owner deletes an abandoned room in order to get its name back.
-        let deleted = |room| self.feature(KEPT, room, DELETED).is_some_and(|(_, by)| by == account);
+        let deleted =
+            |room| self.feature(kinds::ROOM, room, DELETED).is_some_and(|(_, by)| by == account);
         let may_reuse = |claim: &Claim| self.is_insider(claim.room, account) || deleted(claim.room);
         let reason = match (private.iter().all(may_reuse), naming) {
             (true, Naming::Explicit) => return Ok(()),
@@ -63,13 +62,13 @@ impl Rooms {
         account: AccountId,
         name: &str,
         found: RoomId,
+        may_see: impl Fn(RoomId) -> bool,
     ) -> Result<(), Refusal> {
         let Some(private) = self.confusable_with(account, name, found) else { return Ok(()) };
         let mut reason =
             format!("{name} is ambiguous: a private room you have been in has or had that name");
         for (room, which) in [(private, "that room"), (found, "the other room")] {
-            let is_visible = Rules::of(self, room).door == Door::Open
-                || access::glimpse(self, account, room) != Glimpse::Nothing;
+            let is_visible = Rules::of(self, room).door == Door::Open || may_see(room);
             let Some(current) = self.name(room).filter(|_| is_visible) else { continue };
             let is_same = fold(current) == fold(name);
             let suffix = if is_same { format!("~{}", mark(room)) } else { String::new() };
@@ -88,7 +87,7 @@ impl Rooms {
             return None;
         }
         let taken = self.claim(found, &fold(name), NOW)?;
-        let renamed_by = self.feature(KEPT, found, about(name)).map(|(_, by)| by);
+        let renamed_by = self.feature(kinds::ROOM, found, about(name)).map(|(_, by)| by);
         let named_by = renamed_by.or_else(|| self.maker(found))?;
         let is_confusable = |private: &Claim| {
             let room = private.room;
@@ -117,7 +116,7 @@ impl Rooms {
     /// Whether a user is the founder or a member of a room, or was when it was deleted.
     fn is_insider(&self, room: RoomId, account: AccountId) -> bool {
         let has_joined = |(key, state): (Key, &Membership)| {
-            *state == Membership::Joined && !ban::undoes(self, (room, account), key)
+            *state == Membership::Joined && !bans::undoes(self, (room, account), key)
         };
         self.founder(room) == Some(account)
             || self.membership(room, account).is_some_and(has_joined)

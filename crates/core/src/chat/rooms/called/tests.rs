@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::chat::features::names::about;
+use crate::chat::rooms::rules::about;
 use crate::store::register::Membership;
 use crate::types::event::Merge;
 use crate::types::id::{AccountId, Origin};
@@ -22,7 +22,7 @@ fn founds(room: RoomId, at: u64, name: &str) -> Write {
 
 fn feature(room: RoomId, about: u128, at: u64, merge: Merge, value: Vec<u8>) -> Write {
     let value = Register::Feature { key: key(at), merge, value, by: ANN };
-    (RegisterKey::Feature(KEPT, room, about), value)
+    (RegisterKey::Feature(kinds::ROOM, room, about), value)
 }
 
 fn renames(room: RoomId, at: u64, name: &str) -> Write {

@@ -1,0 +1,44 @@
+//! The numbers under which features store registers, and the server version that each one needs.
+
+use crate::store::Since;
+
+macro_rules! kept {
+    ($($name:ident = $number:literal since $since:literal,)*) => {
+        $(pub(crate) const $name: u16 = $number;)*
+
+        /// The first [version](crate::wire::frame::SERVER_MINOR) of servers that enforces each kind of register. Nobody can
+        /// use a feature until all servers have its version, and after its first use older servers are kept out.
+        pub const SINCE: Since = Since(&[
+            $(($name, $since),)*
+            #[cfg(any(test, feature = "kit"))]
+            (LATER, crate::wire::frame::SERVER_MINOR + 1),
+        ]);
+    };
+}
+kept! {
+    // Name, number, and the first `SERVER_MINOR` that enforces it. A number is never reused.
+    PINS = 1 since 3,
+    SETTINGS = 2 since 3,
+    ROOM = 3 since 3,
+    BANS = 4 since 3,
+    QUIET = 5 since 3,
+    INVITED = 6 since 3,
+    // 7 was never used.
+    ACCOUNT = 8 since 3,
+    DEVICE = 9 since 3,
+    OWNER = 10 since 3,
+    INVITATION = 11 since 3,
+    USED = 12 since 3,
+    SUSPENDED = 13 since 3,
+    READ = 14 since 3,
+    REVOKED = 15 since 4,
+    REVOKED_BEFORE = 16 since 4,
+    CHAT_NAME = 17 since 4,
+    RESET_LINK = 20 since 4,
+    RESET_CLAIM = 21 since 4,
+    RESET_RECORD = 22 since 4,
+}
+
+/// What a feature of the next release would keep, for tests.
+#[cfg(any(test, feature = "kit"))]
+pub const LATER: u16 = u16::MAX;

@@ -1,0 +1,126 @@
+//! Stored bans: whether a user is banned from a room, and the index of banned addresses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::Rooms;
+use crate::bugs::bug;
+use crate::chat::register_kinds::BANS;
+use crate::store::register::{Register, RegisterKey};
+use crate::types::id::{AccountId, RoomId};
+use crate::types::time::Key;
+use crate::types::token::AddressHash;
+
+/// How long a ban also holds for new accounts from the same address.
+pub(crate) const BARRED_MS: u64 = 86_400_000;
+
+/// A ban, which may be over by now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Banned {
+    /// Unix milliseconds; 0: for good.
+    pub(crate) until_ms: u64,
+    pub(crate) reason: String,
+    /// Who says so.
+    pub(crate) by: AccountId,
+}
+
+impl Banned {
+    /// Somebody's ban; `None` if there is none, or it was lifted.
+    pub(crate) fn of(rooms: &Rooms, (room, account): (RoomId, AccountId)) -> Option<Self> {
+        let (value, by) = rooms.feature(BANS, room, account.bits())?;
+        // Behind it is what the ban says of new accounts from the same address.
+        let (kept, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
+        let (until_ms, reason) = kept?;
+        Some(Self { until_ms, reason, by })
+    }
+
+    pub(crate) const fn is_over(&self, now_ms: u64) -> bool {
+        self.until_ms > 0 && now_ms > self.until_ms
+    }
+}
+
+/// Whether a ban undoes a membership that began with this event. Only a join after the ban's end counts.
+pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
+    if bug!(BanLosesToJoin) {
+        return false;
+    }
+    match Banned::of(rooms, whose) {
+        Some(ban) => !ban.is_over(joined.hlc.ms()),
+        None => {
+            let lifted = rooms.winner(&RegisterKey::Feature(BANS, whose.0, whose.1.bits()));
+            lifted.is_some_and(|lifted| joined < lifted)
+        }
+    }
+}
+
+/// What a ban says of new accounts. It stands in the ban's value behind the ban itself, as an `Option`, and
+/// is read here.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Barred {
+    /// The address of the banned person.
+    pub(crate) address: AddressHash,
+    /// When he was banned, in unix milliseconds. Accounts made before that belong to other people.
+    pub(crate) since_ms: u64,
+}
+
+impl Barred {
+    /// Reads it from the value of a ban, where it follows the end and the reason; `None` if the ban is over or lifted.
+    pub(crate) fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
+        let (ban, _) =
+            postcard::take_from_bytes::<(Option<(u64, &str)>, Option<Self>)>(ban).ok()?;
+        let (Some((until_ms, _)), barred) = ban else { return None };
+        // 0: for good.
+        barred.filter(|_| until_ms == 0 || now_ms <= until_ms)
+    }
+
+    pub(crate) const fn is_on(&self, now_ms: u64) -> bool {
+        now_ms < self.since_ms.saturating_add(BARRED_MS)
+    }
+
+    pub(crate) fn holds(&self, now_ms: u64, address: AddressHash, account: AccountId) -> bool {
+        self.is_on(now_ms) && self.address == address && account.made_ms() >= self.since_ms
+    }
+}
+
+/// The addresses of banned people, by room. An index over the registers: each line from a new account is looked up
+/// here, and a room may have thousands of bans.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
+pub(crate) struct Bars(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
+
+impl Bars {
+    /// Somebody's ban has changed in the registers.
+    pub(crate) fn replace(
+        &mut self,
+        (room, account): (RoomId, AccountId),
+        before: Option<&Register>,
+        now: &Register,
+    ) {
+        if let Some(from) = before.and_then(address_of)
+            && let Some(accounts) = self.0.get_mut(&(room, from))
+        {
+            accounts.remove(&account);
+            if accounts.is_empty() {
+                self.0.remove(&(room, from));
+            }
+        }
+        if let Some(from) = address_of(now) {
+            self.0.entry((room, from)).or_default().insert(account);
+        }
+    }
+
+    /// Who was banned from a room and came from there.
+    pub(crate) fn of(
+        &self,
+        room: RoomId,
+        from: AddressHash,
+    ) -> impl Iterator<Item = AccountId> + '_ {
+        self.0.get(&(room, from)).into_iter().flatten().copied()
+    }
+}
+
+/// The address in a ban. Whether the ban is over is checked later, when somebody new comes from there.
+fn address_of(ban: &Register) -> Option<AddressHash> {
+    let Register::Feature { value, .. } = ban else { return None };
+    Barred::read(value, 0).map(|barred| barred.address)
+}

@@ -1,0 +1,36 @@
+//! What moderators have decided about a user in a room: admitted to a private room, or made read-only.
+
+use serde::{Deserialize, Serialize};
+
+use super::Rooms;
+use crate::chat::register_kinds::{INVITED, QUIET};
+use crate::store::register::RegisterKey;
+use crate::types::id::{AccountId, RoomId};
+
+/// On or off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Switch {
+    /// Made.
+    On,
+    /// Taken back.
+    Off,
+}
+
+/// Whether somebody was ever let in.
+pub(crate) fn was_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    rooms.feature(INVITED, room, account.bits()).is_some()
+}
+
+/// Whether somebody was let in after he was last in the room.
+pub(crate) fn is_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let invited = rooms.winner(&RegisterKey::Feature(INVITED, room, account.bits()));
+    let was_in = rooms.membership(room, account).map(|(key, _)| key);
+    invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))
+}
+
+/// Whether somebody may read there, and not write.
+pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
+    let kept = rooms.feature(QUIET, room, account.bits());
+    // If this version cannot read the value, he may not write.
+    kept.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
+}
