@@ -18,10 +18,12 @@ use chatty_core::vector::Vector;
 use tempfile::TempDir;
 
 use super::tables::Tables;
-use super::{Begun, FjallStore, begin, note_damage, open_to_read};
+use super::{Begun, FjallStore, begin, note_damage, open_to_read, with_tables};
 
 const LOGS: u128 = 3;
 const ROOMS: u64 = 4;
+/// More events than fit in the memtable of the logs.
+const EVENTS_WITH_TABLES: u64 = 20_000;
 
 /// Events in a batch.
 pub(super) const BATCH: u64 = 100;
@@ -34,7 +36,7 @@ pub(super) fn batch_ends(journal: &[u8]) -> Vec<usize> {
 
 /// More than fits the memory, so that there are tables; how many events.
 pub(super) fn filled_more(folder: &Path) -> u64 {
-    filled(folder, 20_000).len() as u64
+    filled(folder, EVENTS_WITH_TABLES).len() as u64
 }
 
 pub(super) fn log(n: u128) -> Log {
@@ -71,6 +73,11 @@ pub(super) fn filled(folder: &Path, events: u64) -> Vec<Entry> {
     let batches = batches(events);
     for batch in &batches {
         store.commit(batch).unwrap();
+    }
+    // A full memtable is flushed in the background, and closing the store does not wait for that.
+    let is_flushed = |tables: &Tables| Ok(tables.log.table_count() > 0);
+    while events >= EVENTS_WITH_TABLES && !with_tables(&store.shared, is_flushed).unwrap() {
+        std::thread::yield_now();
     }
     batches.into_iter().flat_map(|batch| batch.entries).collect()
 }
@@ -193,7 +200,7 @@ fn fetched_again(begun: Begun, written: &[Entry], what: &str) {
 /// and the place's number, and tells what it did.
 fn strike_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
     let folder = TempDir::new().unwrap();
-    let written = filled(folder.path(), 20_000); // more than fits the memory: tables are there
+    let written = filled(folder.path(), EVENTS_WITH_TABLES);
     let whole = folder.path().join("db");
     let all = files(&whole);
     assert!(all.iter().any(|file| file.to_string_lossy().contains("tables")), "{all:?}");
