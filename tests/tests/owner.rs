@@ -168,7 +168,7 @@ fn the_owner_deletes_a_private_room_once_everybody_has_left_it() {
     cid.ok(&["join", ROOM]);
     bob.ok(&["group", "cid", "--name", "den"]);
     let why = ann.refused(&["delete", "den"]);
-    assert!(why.contains("there are people in den; you can delete it once they"), "{why}");
+    assert!(why.contains("den still has members; you can delete it once they"), "{why}");
     for person in [&bob, &cid] {
         person.ok(&["leave", "den"]);
     }
