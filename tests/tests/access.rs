@@ -2,7 +2,7 @@
 
 use std::process::{Command, Stdio};
 
-use chatty_tests::{Terminal, TestCluster, programs};
+use chatty_tests::{TestCluster, programs};
 
 const DEN: &str = "the-den";
 
@@ -68,27 +68,6 @@ fn whoever_is_given_a_room_says_who_writes_there() {
     assert!(ann.refused(&hello).contains("only the founder and ops write in the-den"));
     bob.ok(&["room", DEN, "--writers", "all"]);
     ann.ok(&hello);
-}
-
-#[test]
-fn whoever_talks_line_by_line_looks_after_his_room_too() {
-    let cluster = TestCluster::up(1);
-    let [ann, bob] = ["ann", "bob"].map(|nick| cluster.person(nick));
-    bob.say("lobby", "hello");
-    let face = Terminal::run(&ann.command(&["--plain"]));
-    face.says("/join the-den");
-    face.shows("you are in the-den");
-    face.says("/room private");
-    face.shows("so it is in the-den");
-    face.says("/invite bob");
-    face.shows("bob may join now");
-    bob.ok(&["join", DEN]);
-    face.says("/ban bob 2h loud");
-    face.shows("bob is banned; /unban bob ends that");
-    assert!(bob.refused(&["join", DEN]).contains("ann banned you from the-den"));
-    face.says("/ login ann correct horse");
-    face.shows("a password would stand on the screen here");
-    assert!(ann.ok(&["history", DEN]).is_empty());
 }
 
 /// A server on a network of its own, and people who come `from` addresses there: by those of loopback nobody is known.

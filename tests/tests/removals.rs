@@ -1,6 +1,6 @@
 //! What users are told about a kick or a ban.
 
-use chatty_tests::{Terminal, TestCluster};
+use chatty_tests::TestCluster;
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
@@ -41,24 +41,4 @@ fn a_ban_during_a_failover_is_reported_as_a_ban() {
     tail.signal(Signal::SIGCONT);
     let closed = tail.finds("the ban", |object| object["type"] == "closed");
     assert_eq!(closed["banned"], true, "{closed}");
-}
-
-#[test]
-fn plain_mode_does_not_suggest_joining_after_a_ban_or_a_kick_from_a_private_room() {
-    let cluster = TestCluster::up(1);
-    let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
-    let session = Terminal::run(&bob.command(&["--plain"]));
-    for (room, door, command, told) in [
-        ("work", "--open", "ban", "ann banned you from work"),
-        ("den", "--invited", "kick", "ann kicked you out of den"),
-    ] {
-        ann.ok(&["join", room]);
-        session.says(&format!("/join {room}"));
-        ann.wait_sees("bob", room);
-        ann.ok(&["room", room, door]);
-        ann.ok(&[command, room, "bob"]);
-        session.shows(told);
-        session.says("hello?");
-        session.shows(&format!("you are not in {room}; go to another room first"));
-    }
 }

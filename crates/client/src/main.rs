@@ -17,11 +17,12 @@ mod owner;
 mod password;
 mod patience;
 mod pins;
+mod piped;
+mod plain;
 mod reset;
 mod send;
 mod status;
 mod tail;
-mod talk;
 mod terminal;
 mod verify;
 
@@ -113,7 +114,8 @@ async fn run(args: Args) -> Result<(), Trouble> {
 async fn carry_out(run: &Run, secret: Secret) -> Result<(), Trouble> {
     let (args, cluster, out) = (&run.args, &run.cluster, run.out);
     match &args.command {
-        None if args.plain || !has_person() => talk::run(args, cluster).await,
+        None if !has_person() => piped::run(args, cluster).await,
+        None if args.plain => plain::run(args, cluster).await,
         None => terminal::run(args, cluster).await,
         Some(Command::Join { room, last }) => commands::join(run, room, *last).await,
         Some(Command::Leave { room }) => commands::leave(run, room).await,

@@ -96,9 +96,9 @@ impl Drop for Hidden {
 
 fn ask(what: &str) -> Result<String, Trouble> {
     use std::io::Write as _;
-    write!(io::stderr(), "{what}: ")?;
     terminal::enable_raw_mode()?;
     let _hidden = Hidden;
+    write!(io::stderr(), "{what}: ")?;
     let mut typed = String::new();
     loop {
         let Event::Key(key) = crossterm::event::read()? else { continue };

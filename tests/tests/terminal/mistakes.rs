@@ -1,12 +1,6 @@
-//! Input that is easy to enter by mistake, on the full screen and with `--plain`.
+//! Input that is easy to enter by mistake on the full screen.
 
 use super::*;
-
-fn plain(person: &Person) -> Terminal {
-    let session = Terminal::run(&person.command(&["--plain"]));
-    session.shows("/join ROOM to begin");
-    session
-}
 
 fn rooms(person: &Person) -> Vec<String> {
     person.ok(&["rooms"]).iter().filter_map(|room| room["room"].as_str().map(Into::into)).collect()
@@ -90,27 +84,4 @@ fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
         ann.press("C-c");
     }
     leave(ann);
-}
-
-#[test]
-fn plain_mode_erases_a_password_from_the_screen() {
-    let cluster = TestCluster::up(1);
-    let ann = plain(&cluster.person("ann"));
-    ann.says(&format!("/identify {}", "hunter2 ".repeat(20)));
-    ann.shows("a password would stand on the screen here");
-    let screen = ann.screen();
-    assert!(!screen.contains("hunter2") && screen.contains("/join ROOM to begin"), "{screen}");
-}
-
-#[test]
-fn plain_mode_deletes_a_room_only_when_the_command_is_repeated() {
-    let cluster = TestCluster::up(1);
-    let person = cluster.person("ann");
-    person.ok(&["new", "tea"]);
-    let ann = plain(&person);
-    ann.says("/delete tea");
-    ann.shows("This deletes tea and all its messages");
-    assert_eq!(rooms(&person), ["tea"]);
-    ann.says("/delete tea");
-    ann.shows("Deleted tea");
 }

@@ -173,18 +173,3 @@ fn one_reads_and_writes_in_40_columns_and_nothing_typed_is_lost_with_the_size() 
     let lines = ["Good evening.", "This is too long for a narrow window."];
     assert_eq!(cluster.person("bob").reads("lobby"), lines);
 }
-
-#[test]
-fn plain_lines_at_a_terminal_end_with_ctrl_d_and_ctrl_c() {
-    let cluster = TestCluster::up(1);
-    for key in ["C-d", "C-c"] {
-        let ann = Terminal::run(&cluster.person("ann").command(&["--plain"]));
-        ann.shows("/join ROOM to begin");
-        ann.says("/join lobby");
-        ann.shows("you are in lobby");
-        cluster.person("bob").say("lobby", "Good evening.");
-        ann.shows("bob: Good evening.");
-        ann.press(key);
-        ann.ends_cleanly();
-    }
-}

@@ -1,5 +1,4 @@
-//! Who is who. A person is an account; a name is only what it goes by now, and may be another
-//! person's tomorrow.
+//! Tracks the current nickname of each account. A nickname can move from one account to another.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +8,15 @@ use chatty_core::id::AccountId;
 use chatty_core::session::Line;
 use chatty_core::time::Key;
 
-/// Most people remembered here.
-const PEOPLE_MAX: usize = 2000;
+/// The most users that are remembered.
+const USERS_MAX: usize = 2000;
 
-/// People that were met, by the newest name each was seen under.
+/// The latest known nickname of each user, and the timeline position where it was seen.
 #[derive(Debug, Default)]
-pub struct People(BTreeMap<AccountId, (Option<Key>, String)>);
+pub struct Users(BTreeMap<AccountId, (Option<Key>, String)>);
 
-impl People {
-    /// Somebody goes by this name, or did so at that place of the timeline. Older news change nothing.
+impl Users {
+    /// Records a nickname seen at position `at`, or a current one if `None`. Older information is ignored.
     pub fn learn(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
         if let Some((known, name)) = self.0.get_mut(&account) {
             if at.is_some() && at < *known {
@@ -34,9 +33,9 @@ impl People {
         if at.is_some() && self.0.iter().any(is_later) {
             return;
         }
-        // Whoever had the name before has another one, which nobody has told here.
+        // The previous holder's new nickname is unknown.
         self.0.retain(|other, (_, name)| *other == account || *name != nick);
-        if self.0.len() >= PEOPLE_MAX && !self.0.contains_key(&account) {
+        if self.0.len() >= USERS_MAX && !self.0.contains_key(&account) {
             self.0.pop_first();
         }
         self.0.entry(account).or_insert((at, String::new())).1 = nick.to_owned();
@@ -47,37 +46,37 @@ impl People {
     }
 }
 
-/// Somebody who was looked for.
+/// The result of a lookup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Person {
+pub struct User {
     pub account: AccountId,
     pub nick: String,
 }
 
-/// Asks whose a name is now.
-pub async fn find(chat: &Chat, nick: &str) -> Result<Person, Failure> {
+/// Looks up who has a nickname now.
+pub async fn find(chat: &Chat, nick: &str) -> Result<User, Failure> {
     match chat.person(nick).await {
-        Ok(found) => Ok(Person { account: found.account, nick: found.nick }),
-        Err(Failure::Refused(Code::Invalid, _)) => find_by_talk(chat, nick).await,
+        Ok(found) => Ok(User { account: found.account, nick: found.nick }),
+        Err(Failure::Refused(Code::Invalid, _)) => find_in_history(chat, nick).await,
         Err(failure) => Err(failure),
     }
 }
 
-/// A server of the first release tells whose a name is only with what was said between the two.
-async fn find_by_talk(chat: &Chat, nick: &str) -> Result<Person, Failure> {
+/// Servers of the first release have no lookup, so take the account from an earlier direct message.
+async fn find_in_history(chat: &Chat, nick: &str) -> Result<User, Failure> {
     let page = chat.page(Target::Nick(nick.to_owned()), None, 1).await?;
     let me = chat.state().account.unwrap_or_default();
     let account = page.lines.last().and_then(|line| other(line, me)).ok_or_else(|| {
-        let why = format!(
+        let reason = format!(
             "nothing was said between {nick} and you yet, and this server is too old to tell who that \
              is; begin with /dm {nick} TEXT"
         );
-        Failure::Refused(Code::Unknown, why)
+        Failure::Refused(Code::Unknown, reason)
     })?;
-    Ok(Person { account, nick: nick.to_owned() })
+    Ok(User { account, nick: nick.to_owned() })
 }
 
-/// The other person of a direct message.
+/// The other participant of a direct message.
 fn other(line: &Line, me: AccountId) -> Option<AccountId> {
     match line.event.body()? {
         Body::Direct(direct) if line.event.actor == me => Some(direct.to),
@@ -100,33 +99,33 @@ mod tests {
     }
 
     #[test]
-    fn a_person_is_known_by_the_newest_name() {
-        let mut people = People::default();
-        people.learn(BOB, at(1), "bob");
-        people.learn(BOB, at(3), "rob");
-        people.learn(BOB, at(2), "bob");
-        assert_eq!(people.name(BOB), Some("rob"), "a late line has an old name");
-        people.learn(BOB, None, "bert");
-        assert_eq!(people.name(BOB), Some("bert"), "a server said so just now");
+    fn the_newest_nickname_wins() {
+        let mut users = Users::default();
+        users.learn(BOB, at(1), "bob");
+        users.learn(BOB, at(3), "rob");
+        users.learn(BOB, at(2), "bob");
+        assert_eq!(users.name(BOB), Some("rob"), "a late message has an old name");
+        users.learn(BOB, None, "bert");
+        assert_eq!(users.name(BOB), Some("bert"), "a lookup is always current");
     }
 
     #[test]
-    fn a_name_that_was_given_up_is_known_for_its_new_holder_alone() {
-        let mut people = People::default();
-        people.learn(BOB, at(1), "bob");
-        people.learn(CYN, at(2), "bob");
-        assert_eq!((people.name(BOB), people.name(CYN)), (None, Some("bob")));
-        people.learn(BOB, at(1), "bob");
-        assert_eq!(people.name(CYN), Some("bob"), "a late line takes no name away");
-        assert_eq!(people.0.len(), 1);
+    fn a_nickname_has_only_its_newest_holder() {
+        let mut users = Users::default();
+        users.learn(BOB, at(1), "bob");
+        users.learn(CYN, at(2), "bob");
+        assert_eq!((users.name(BOB), users.name(CYN)), (None, Some("bob")));
+        users.learn(BOB, at(1), "bob");
+        assert_eq!(users.name(CYN), Some("bob"), "a late message does not reclaim a name");
+        assert_eq!(users.0.len(), 1);
     }
 
     #[test]
-    fn people_remembered_are_bounded() {
-        let mut people = People::default();
-        for n in 0..=PEOPLE_MAX as u128 {
-            people.learn(AccountId::new(n), at(1), &n.to_string());
+    fn the_number_of_users_is_bounded() {
+        let mut users = Users::default();
+        for n in 0..=USERS_MAX as u128 {
+            users.learn(AccountId::new(n), at(1), &n.to_string());
         }
-        assert_eq!(people.0.len(), PEOPLE_MAX);
+        assert_eq!(users.0.len(), USERS_MAX);
     }
 }

@@ -1,0 +1,168 @@
+//! Parses an input line into a command or a message.
+//!
+//! This is the released grammar that scripts depend on, and it differs from `chatty_view::grammar`: a lone `#tea` is
+//! a message, `/etc` is an unknown command, trailing spaces are kept, and `/history` exists.
+
+use chatty_view::grammar::split;
+
+/// A parsed input line.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Command {
+    Text(String),
+    Join(String),
+    Leave(Option<String>),
+    Direct(String, Option<String>),
+    Who(Option<String>),
+    Pins,
+    Rooms,
+    History(u64),
+    Nick(String),
+    Topic(Option<String>),
+    Kick(String, String),
+    Op(String),
+    Deop(String),
+    Status,
+    Help,
+    Quit,
+    Empty,
+    /// An invalid command, with the error message.
+    Invalid(String),
+    /// `/join` or `/dm` without an argument. The following lines must not go to the previous conversation.
+    MissingTarget(String),
+}
+
+/// The usage and description of each command, for `/help`.
+pub const HELP: &[(&str, &str)] = &[
+    ("/join ROOM", "join a room, or go back to one"),
+    ("/leave [ROOM]", "leave a room"),
+    ("/dm NICK [TEXT]", "talk to one person; without a text, all that follows"),
+    ("/who [ROOM]", "who takes part, and at which servers"),
+    ("/pins", "the pinned messages of this room"),
+    ("/rooms", "the rooms"),
+    ("/history [N]", "the last N messages"),
+    ("/nick NAME", "go by another name"),
+    ("/topic [TEXT]", "show or set the topic"),
+    ("/kick NICK [REASON]", "put somebody out (founder and ops)"),
+    ("/op NICK, /deop NICK", "make somebody op, or not"),
+    ("/status", "the servers of the cluster"),
+    ("/quit", "leave (also Ctrl-C and Ctrl-D)"),
+    ("//text", "say something that begins with a slash"),
+];
+
+/// The width of the usage column in `/help`.
+pub const USAGE_COLUMNS: usize = 24;
+
+/// The default argument of `/history`.
+const HISTORY: u64 = 20;
+
+pub fn parse(line: &str) -> Command {
+    let Some(command) = line.strip_prefix('/') else {
+        return if line.trim().is_empty() {
+            Command::Empty
+        } else {
+            Command::Text(line.to_owned())
+        };
+    };
+    if command.starts_with('/') {
+        return Command::Text(command.to_owned());
+    }
+    let (command, rest) = split(command);
+    let (first, more) = split(rest);
+    let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    let missing = |what: &str| format!("/{command} wants {what}; see /help");
+    let invalid = |what: &str| Command::Invalid(missing(what));
+    match (command, first) {
+        ("join" | "j", name) => match room(name) {
+            "" => Command::MissingTarget(missing("a room")),
+            room => Command::Join(room.to_owned()),
+        },
+        ("leave" | "part", name) => Command::Leave(some(name).map(|name| room(&name).to_owned())),
+        ("dm" | "msg", "" | "@") => Command::MissingTarget(missing("a nick")),
+        ("dm" | "msg", nick) => {
+            Command::Direct(nick.strip_prefix('@').unwrap_or(nick).to_owned(), some(more))
+        }
+        ("who" | "names", name) => Command::Who(some(name).map(|name| room(&name).to_owned())),
+        ("pins", _) => Command::Pins,
+        ("rooms" | "list", _) => Command::Rooms,
+        ("history", "") => Command::History(HISTORY),
+        ("history", count) => match count.parse() {
+            Ok(count) => Command::History(count),
+            Err(_) => invalid("a number"),
+        },
+        ("nick", "") => invalid("a name"),
+        ("nick", nick) => Command::Nick(nick.to_owned()),
+        ("topic", _) => Command::Topic(some(rest)),
+        ("kick", "") => invalid("a nick"),
+        ("kick", nick) => Command::Kick(nick.to_owned(), more.to_owned()),
+        ("op" | "deop", "") => invalid("a nick"),
+        ("op", nick) => Command::Op(nick.to_owned()),
+        ("deop", nick) => Command::Deop(nick.to_owned()),
+        ("status", _) => Command::Status,
+        ("help" | "h" | "?", _) => Command::Help,
+        ("quit" | "q" | "exit" | "bye", _) => Command::Quit,
+        _ => Command::Invalid(format!("there is no /{command}; see /help")),
+    }
+}
+
+/// Strips a leading `#`, which no room name has.
+fn room(name: &str) -> &str {
+    name.trim_start_matches('#')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parses_messages_and_commands() {
+        assert_eq!(parse("hello /there"), Command::Text("hello /there".into()));
+        assert_eq!(parse("  "), Command::Empty);
+        assert_eq!(parse("//shrug"), Command::Text("/shrug".into()));
+        assert_eq!(parse("/join  tea "), Command::Join("tea".into()));
+        assert_eq!(
+            parse("/dm @bob hi  you"),
+            Command::Direct("bob".into(), Some("hi  you".into()))
+        );
+        assert_eq!(parse("/kick bob"), Command::Kick("bob".into(), String::new()));
+        assert_eq!(parse("/topic tea at five"), Command::Topic(Some("tea at five".into())));
+        assert_eq!(parse("/join tea party"), Command::Join("tea".into()));
+        assert_eq!(parse("/q bob hi"), Command::Quit);
+        assert!(matches!(parse("/ban bob"), Command::Invalid(_)));
+        assert_eq!(parse("/leave"), Command::Leave(None));
+        assert!(matches!(parse("/joni"), Command::Invalid(reason) if reason.contains("/joni")));
+        assert!(matches!(parse("/history x"), Command::Invalid(_)));
+        assert!(
+            matches!(parse("/dm "), Command::MissingTarget(reason) if reason.contains("a nick"))
+        );
+    }
+
+    #[test]
+    fn room_names_accept_a_leading_hash() {
+        assert_eq!(parse("/join #lobby"), Command::Join("lobby".into()));
+        assert_eq!(parse("/leave #lobby"), Command::Leave(Some("lobby".into())));
+        assert_eq!(parse("/who #lobby"), Command::Who(Some("lobby".into())));
+        assert_eq!(parse("#lobby is a room"), Command::Text("#lobby is a room".into()));
+        assert!(
+            matches!(parse("/join #"), Command::MissingTarget(reason) if reason.contains("a room"))
+        );
+        assert_eq!(parse("/leave #"), Command::Leave(Some(String::new())), "not the active room");
+    }
+
+    #[test]
+    fn help_fits_in_80_columns() {
+        for (usage, what) in HELP {
+            assert!(usage.chars().count() < USAGE_COLUMNS, "{usage}");
+            assert!(USAGE_COLUMNS + what.chars().count() <= 80, "{what}");
+        }
+    }
+
+    #[test]
+    fn every_command_in_the_help_parses() {
+        let words = HELP.iter().flat_map(|(usage, _)| usage.split([' ', ',', '[']));
+        let commands = words.filter(|word| word.starts_with('/') && !word.starts_with("//"));
+        for command in commands.chain(["/help"]) {
+            let line = format!("{command} 1 2");
+            assert!(!matches!(parse(&line), Command::Invalid(_) | Command::Text(_)), "{line}");
+        }
+    }
+}

@@ -1,0 +1,313 @@
+//! The state of a piped session. It turns commands into requests, and responses and events into output lines.
+//!
+//! It does no terminal I/O: the caller prints [`Session::output`].
+
+mod commands;
+mod events;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Instant;
+
+use chatty_client::{
+    Chat, Cluster, Failure, Level, LostWhy, Message, MessageState, Target, Ticket, safe,
+};
+use chatty_core::id::AccountId;
+use chatty_core::session::{RoomOpened, id_and_name};
+use chatty_core::time::Key;
+use tokio::sync::mpsc;
+
+use super::conversations::Conversations;
+use super::echoes::Echoes;
+use super::format::{Span, error, info, message, room_name};
+use super::late_messages::LateMessages;
+use super::outage::Outage;
+use super::queries;
+use super::room_names::RoomName;
+use super::users::{User, Users};
+use crate::out;
+use crate::tail::Marks;
+
+/// Backpressure: reading pauses at this many unacknowledged messages. That is twice the number in flight to a
+/// server, and half of what `echoes.rs` remembers.
+const UNACKNOWLEDGED_MAX: usize = 500;
+
+/// Numbers the outgoing messages of a session.
+type MessageId = u64;
+
+/// The result of a background request.
+enum Outcome {
+    Joined(String, Result<RoomOpened, Failure>),
+    /// The room to leave, for a name that matches no open room.
+    Resolved(Result<String, Failure>),
+    Left(String, Result<(), Failure>),
+    /// Lines to print.
+    Lines(Result<Vec<Vec<Span>>, Failure>),
+    /// The name to switch to, and the new name of the open room that had it, if that was renamed.
+    Refreshed(String, Option<RoomName>),
+    Submitted(MessageId, Result<Ticket, Failure>),
+    Found(Result<User, Failure>),
+}
+
+/// The messages that were rejected.
+#[derive(Debug, Default)]
+pub struct Rejected {
+    pub count: u64,
+    /// The reason for the first rejection.
+    pub reason: String,
+}
+
+impl Rejected {
+    fn add(&mut self, reason: String) {
+        if self.count == 0 {
+            self.reason = reason;
+        }
+        self.count += 1;
+    }
+}
+
+/// A piped session.
+pub struct Session {
+    chat: Chat,
+    cluster: Cluster,
+    /// Lines to print.
+    pub output: VecDeque<Vec<Span>>,
+    pub conversations: Conversations,
+    users: Users,
+    outcomes: (mpsc::UnboundedSender<Outcome>, mpsc::UnboundedReceiver<Outcome>),
+    /// Messages are submitted one at a time, in input order.
+    outgoing: mpsc::UnboundedSender<(MessageId, Target, String)>,
+    last_id: MessageId,
+    echoes: Echoes,
+    sent: BTreeMap<Ticket, MessageId>,
+    /// Acknowledgements that arrived before their ticket was known.
+    early: BTreeMap<Ticket, MessageState>,
+    unacknowledged: BTreeSet<MessageId>,
+    /// Unacknowledged messages restored from the outbox.
+    restored: BTreeSet<Ticket>,
+    pub rejected: Rejected,
+    pending: usize,
+    lost: Option<(String, LostWhy)>,
+    late: LateMessages,
+    outage: Outage,
+    /// Read markers for the direct messages that were printed.
+    pub marks: Marks,
+}
+
+impl Session {
+    pub fn new(chat: Chat, cluster: Cluster) -> Self {
+        let outcomes = mpsc::unbounded_channel();
+        let (outgoing, typed) = mpsc::unbounded_channel();
+        tokio::spawn(send_in_order(chat.clone(), typed, outcomes.0.clone()));
+        let restored = chat.left().iter().map(|restored| restored.ticket).collect();
+        Self {
+            restored,
+            chat,
+            cluster,
+            output: VecDeque::new(),
+            conversations: Conversations::new(),
+            users: Users::default(),
+            outcomes,
+            outgoing,
+            last_id: 0,
+            echoes: Echoes::default(),
+            sent: BTreeMap::new(),
+            early: BTreeMap::new(),
+            unacknowledged: BTreeSet::new(),
+            rejected: Rejected::default(),
+            pending: 0,
+            lost: None,
+            late: LateMessages::default(),
+            outage: Outage::default(),
+            marks: Marks::default(),
+        }
+    }
+
+    /// Whether no command is in progress.
+    pub fn is_idle(&self) -> bool {
+        self.pending == 0
+    }
+
+    /// Whether the next line may be read.
+    pub fn accepts_input(&self) -> bool {
+        self.is_idle() && self.unacknowledged() < UNACKNOWLEDGED_MAX
+    }
+
+    /// The number of unacknowledged messages.
+    pub fn unacknowledged(&self) -> usize {
+        self.unacknowledged.len() + self.restored.len()
+    }
+
+    /// How many unacknowledged messages are in the outbox.
+    pub fn kept(&self) -> usize {
+        if !self.chat.keeps() {
+            return 0;
+        }
+        let sent: BTreeSet<_> = self.sent.values().collect();
+        self.restored.len() + self.unacknowledged.iter().filter(|id| sent.contains(id)).count()
+    }
+
+    fn line(&mut self, line: Vec<Span>) {
+        self.output.push_back(line);
+    }
+
+    /// Reports messages restored from the outbox, and warns if there is no outbox.
+    pub fn report_outbox(&mut self) {
+        match self.chat.left().len() {
+            0 => {}
+            1 => self.line(info("1 message from last time is sent again")),
+            count => self.line(info(format!("{count} messages from last time are sent again"))),
+        }
+        if !self.chat.keeps() {
+            self.line(info(
+                "another chatty of yours is open: if this one crashes, messages not sent yet are \
+                 lost",
+            ));
+        }
+    }
+
+    /// Waits for a background request to finish and handles its result. Cancel safe.
+    pub async fn next_outcome(&mut self) {
+        if let Some(outcome) = self.outcomes.1.recv().await {
+            self.on_outcome(outcome);
+        }
+    }
+
+    fn on_outcome(&mut self, outcome: Outcome) {
+        match outcome {
+            Outcome::Submitted(id, Ok(ticket)) => {
+                self.sent.insert(ticket, id);
+                if let Some(state) = self.early.remove(&ticket) {
+                    self.on_state(&state);
+                }
+                return;
+            }
+            Outcome::Submitted(id, Err(failure)) => return self.refused(id, &failure),
+            Outcome::Joined(typed, Ok(opened)) => {
+                self.conversations.set_joined_name(&typed, &opened.room.name);
+                self.joined(&opened);
+            }
+            Outcome::Joined(room, Err(failure)) => {
+                let id = self.conversations.id_of(&room);
+                match failure {
+                    Failure::Refused(..) => self.conversations.forbid(id),
+                    _ => self.conversations.closed(id),
+                }
+                self.line(error(safe::one_line(&failure.to_string())));
+            }
+            Outcome::Resolved(found) => match found {
+                Ok(room) => self.leave(room),
+                Err(failure) => self.line(error(safe::one_line(&failure.to_string()))),
+            },
+            Outcome::Left(room, Ok(())) => {
+                let (id, name) = id_and_name(&room);
+                let id = id.unwrap_or_else(|| self.conversations.id_of(name));
+                self.conversations.left(id);
+                self.line(info(format!("you left {}", room_name(&room))));
+            }
+            Outcome::Refreshed(name, called) => {
+                if let Some((room, name)) = called {
+                    self.conversations.rename_room(room, &name);
+                }
+                self.enter(name);
+            }
+            Outcome::Found(Ok(user)) => {
+                self.conversations.set_account(Ok(user.account));
+                self.remember(user.account, None, &user.nick);
+            }
+            Outcome::Found(Err(failure)) => {
+                self.line(error(safe::one_line(&failure.to_string())));
+                self.conversations.set_account(Err(failure));
+            }
+            Outcome::Lines(Ok(lines)) => self.output.extend(lines),
+            Outcome::Left(_, Err(failure)) | Outcome::Lines(Err(failure)) => {
+                self.line(error(safe::one_line(&failure.to_string())));
+            }
+        }
+        self.pending -= 1;
+    }
+
+    fn joined(&mut self, opened: &RoomOpened) {
+        let room = opened.room.name.clone();
+        let was_open = self.conversations.is_open(opened.room.id);
+        self.conversations.opened(opened.room.id, &room);
+        if was_open {
+            // The room was joined again under its new name. Its messages are already printed.
+            return;
+        }
+        let me = self.chat.state().account.unwrap_or_default();
+        for line in &opened.lines {
+            if let Some(received) = Message::of(line, false, Some(&room), me) {
+                self.remember(received.account, Some(received.key), &received.nick);
+                let place = self.label_for(&received);
+                self.line(message(&received, place));
+            }
+        }
+        let (chat, joined) = (self.chat.clone(), self.conversations.qualified(&room));
+        self.lines(async move { queries::pins_on_joining(&chat, &joined).await });
+        let room = safe::one_line(&room);
+        self.line(info(match opened.room.topic.as_str() {
+            "" => format!("you are in {room}"),
+            topic => format!("you are in {room}: {}", safe::one_line(topic)),
+        }));
+        if let Some(reason) = out::incomplete_line(opened.complete, &opened.unreachable) {
+            self.line(info(reason));
+        }
+    }
+
+    /// Records a user's nickname at a timeline position, or their current one.
+    fn remember(&mut self, account: AccountId, at: Option<Key>, nick: &str) {
+        // Room creation events have no nickname.
+        if !nick.is_empty() {
+            self.users.learn(account, at, nick);
+        }
+        if let Some(name) = self.users.name(account) {
+            self.conversations.renamed(account, name);
+        }
+    }
+
+    /// Periodic work: late messages, outage reports and read markers.
+    pub fn tick(&mut self) {
+        if self.late.is_settled() {
+            self.flush_late();
+        }
+        let state = self.chat.state();
+        let cluster = &self.cluster;
+        let tried = || {
+            let named = cluster.servers.iter().chain(&state.servers).map(|server| &server.addr);
+            let all: BTreeSet<_> = named.chain(&cluster.seeds).map(String::as_str).collect();
+            all.into_iter().collect::<Vec<_>>().join(", ")
+        };
+        if let Some(news) = self.outage.poll(Instant::now(), &state, tried) {
+            self.line(info(safe::one_line(&news)));
+        }
+        self.marks.report(&self.chat);
+    }
+
+    /// Prints the late messages now.
+    pub fn flush_late(&mut self) {
+        let lines = self.late.take();
+        let head = match lines.len() {
+            0 => return,
+            1 => "1 earlier message arrived after a disconnect:".to_owned(),
+            count => format!("{count} earlier messages arrived after a disconnect:"),
+        };
+        self.line(info(head));
+        lines.into_iter().for_each(|line| self.line(line));
+    }
+}
+
+async fn send_in_order(
+    chat: Chat,
+    mut typed: mpsc::UnboundedReceiver<(MessageId, Target, String)>,
+    outcomes: mpsc::UnboundedSender<Outcome>,
+) {
+    while let Some((id, recipient, text)) = typed.recv().await {
+        let submitted = chat.submit(recipient, &text, Level::Stored).await;
+        if outcomes.send(Outcome::Submitted(id, submitted)).is_err() {
+            return;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

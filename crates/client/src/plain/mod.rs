@@ -1,0 +1,327 @@
+//! Interactive `chatty --plain`: a line-by-line front end for screen readers and simple terminals.
+//!
+//! It uses the same view as the full-screen interface, so the commands are the same. The terminal does the line
+//! editing, and output is append-only.
+
+mod input;
+mod transcript;
+
+use std::time::{Duration, Instant};
+
+use chatty_client::session::{Update, ViewSession};
+use chatty_client::{Cluster, Direct};
+use chatty_view::affairs::errands::Errand;
+use chatty_view::grammar::{Said, parse, password_at, split};
+use chatty_view::{
+    Action, ConnectionState, EntryId, HistoryState, Notification, Snapshot, Viewport, Visibility,
+    confirm,
+};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::sleep_until;
+
+use crate::Trouble;
+use crate::args::{Answers, Args};
+use crate::out::{self, Paint, unacknowledged};
+use crate::terminal::ALONE_AFTER;
+use input::{Input, Prompt, Reader};
+use transcript::Transcript;
+
+/// How long a request waits for its response.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long quitting waits for unacknowledged messages.
+const QUIT_TIMEOUT: Duration = Duration::from_secs(3);
+/// Updates are collected for this long before they are printed.
+const PRINT_DELAY: Duration = Duration::from_millis(50);
+/// How often to check timers while nothing happens.
+const TICK: Duration = Duration::from_secs(1);
+/// Includes all loaded entries, because a late message can be inserted anywhere in the timeline.
+const ALL_ENTRIES: Viewport = Viewport::new(usize::MAX, None);
+/// The most notifications kept while a password prompt suspends the output.
+const NOTIFICATIONS_MAX: usize = 100;
+/// The default and the largest argument of `/history`.
+const HISTORY_DEFAULT: usize = 20;
+const HISTORY_MAX: usize = 1000;
+
+const GREETING: &str = "Type /help for commands, /history for earlier messages, or /quit to exit.";
+
+/// Runs the session until the user quits.
+pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
+    let mut options = args.options(Answers::Anywhere, REQUEST_TIMEOUT)?;
+    options.direct = Direct::Take;
+    let mut session = Session {
+        view: ViewSession::start(cluster, options).await?,
+        reader: Reader::default(),
+        transcript: Transcript::new(Paint::of_stdout()),
+        notifications: Vec::new(),
+        early_line: None,
+        history: None,
+        marked_read: None,
+        last_input: Instant::now(),
+        is_idle: false,
+        quit_deadline: None,
+        is_quitting: false,
+    };
+    let ended = session.run().await;
+    let Session { view, reader, .. } = session;
+    drop(reader);
+    let (count, kept) = view.unacknowledged();
+    view.close().await;
+    match ended? {
+        Some(reason) => Err(Trouble::Say(reason)),
+        None if count > 0 => Err(Trouble::Say(unacknowledged(count, kept))),
+        None => Ok(()),
+    }
+}
+
+struct Session {
+    view: ViewSession,
+    reader: Reader,
+    transcript: Transcript,
+    /// Notifications that are not printed yet.
+    notifications: Vec<Notification>,
+    /// A line entered before the first conversation opened. Reading pauses until it is handled.
+    early_line: Option<String>,
+    history: Option<HistoryRequest>,
+    marked_read: Option<EntryId>,
+    last_input: Instant,
+    /// Whether the user has entered nothing for so long that new messages stay unread.
+    is_idle: bool,
+    /// When to stop waiting for acknowledgements and quit.
+    quit_deadline: Option<Instant>,
+    is_quitting: bool,
+}
+
+/// A `/history` command that is waiting for older entries. It replaces scrolling, which the view leaves to front ends.
+struct HistoryRequest {
+    count: usize,
+    /// The number of loaded messages when the last page was requested.
+    loaded: Option<usize>,
+}
+
+impl Session {
+    /// Returns the reason if the session ended without the user quitting.
+    async fn run(&mut self) -> Result<Option<String>, Trouble> {
+        let mut interrupt = signal(SignalKind::interrupt())?;
+        let mut terminate = signal(SignalKind::terminate())?;
+        let mut hangup = signal(SignalKind::hangup())?;
+        out::print(GREETING)?;
+        let mut print_at = Instant::now();
+        loop {
+            if self.early_line.is_none() && !self.is_quitting {
+                self.reader.start(self.password_prompt().unwrap_or(Prompt::Line));
+            }
+            tokio::select! { biased;
+                _ = terminate.recv() => return Ok(None),
+                _ = hangup.recv() => return Ok(None),
+                _ = interrupt.recv() => self.quit(),
+                () = sleep_until(print_at.into()) => {
+                    self.tick()?;
+                    print_at = Instant::now() + TICK;
+                }
+                input = self.reader.next(), if !self.is_quitting => {
+                    self.on_input(input?)?;
+                    self.print()?;
+                }
+                update = self.view.next() => match update {
+                    Update::Ended(reason) => return self.print().map(|()| reason),
+                    update => {
+                        if let Update::Notification(notification) = update
+                            && self.notifications.len() < NOTIFICATIONS_MAX
+                        {
+                            self.notifications.push(notification);
+                        }
+                        self.view.offer_password();
+                        print_at = print_at.min(Instant::now() + PRINT_DELAY);
+                    }
+                },
+            }
+            if self.quit_deadline.is_some_and(|at| self.view.is_all_sent() || at <= Instant::now())
+            {
+                self.quit_deadline = None;
+                self.view.act(Action::Quit);
+            }
+        }
+    }
+
+    fn tick(&mut self) -> Result<(), Trouble> {
+        self.view.tick();
+        if !self.is_idle && self.last_input.elapsed() >= ALONE_AFTER {
+            self.is_idle = true;
+            self.view.set_visibility(Visibility::Hidden);
+        }
+        self.print()?;
+        match self.early_line.take() {
+            Some(line) => self.on_line(line).and_then(|()| self.print()),
+            None => Ok(()),
+        }
+    }
+
+    fn quit(&mut self) {
+        if !std::mem::replace(&mut self.is_quitting, true) {
+            self.quit_deadline = Some(Instant::now() + QUIT_TIMEOUT);
+        }
+    }
+
+    /// The view asks for a password by leaving a draft that ends where the password starts.
+    fn password_prompt(&self) -> Option<Prompt> {
+        let draft = self.view.draft();
+        match parse(draft) {
+            _ if !draft.ends_with(' ') => None,
+            Said::Register(_, None) => Some(Prompt::NewPassword),
+            Said::Login(_, None) | Said::Errand(Errand::Password(None)) => Some(Prompt::Password),
+            _ => None,
+        }
+    }
+
+    fn on_input(&mut self, input: Input) -> Result<(), Trouble> {
+        self.last_input = Instant::now();
+        if std::mem::take(&mut self.is_idle) {
+            self.view.set_visibility(Visibility::Visible);
+            self.marked_read = None;
+        }
+        match input {
+            // The view asked for a password while this line was already being read.
+            Input::Line(line) if self.password_prompt().is_some() => {
+                input::erase_echo(&line)?;
+                self.submit(format!("{}{line}", self.view.draft()))
+            }
+            Input::Line(line) => {
+                if password_at(&line).is_some() && !lacks_password(&parse(&line)) {
+                    input::erase_echo(&line)?;
+                }
+                // Output for the current conversation must come before the line switches to another.
+                self.print()?;
+                self.on_line(line)
+            }
+            Input::Password(password) if self.password_prompt().is_some() => {
+                self.submit(format!("{}{}", self.view.draft(), password.reveal()))
+            }
+            // The prompt is out of date, so the password must not be submitted as a message.
+            Input::Password(_) => out::print("Cancelled."),
+            Input::Cancelled(reason) => {
+                // An empty line also abandons a password change.
+                self.submit(String::new())?;
+                out::print(&reason)
+            }
+            Input::End => {
+                self.quit();
+                Ok(())
+            }
+        }
+    }
+
+    fn on_line(&mut self, line: String) -> Result<(), Trouble> {
+        let command = parse(&line);
+        if command == Said::Quit {
+            self.quit();
+            return Ok(());
+        }
+        if self.view.snapshot(&Viewport::default()).active.is_none() {
+            self.early_line = Some(line);
+            return Ok(());
+        }
+        let draft = self.view.draft().to_owned();
+        if needs_confirmation(&draft) && line != draft {
+            if command == Said::Nothing {
+                return self.submit(draft);
+            }
+            self.view.act(Action::SetDraft(String::new()));
+            out::print("Cancelled.")?;
+            // An answer such as "no" is not a message.
+            if !line.starts_with('/') {
+                return Ok(());
+            }
+        }
+        if let ("/history", count) = split(line.trim()) {
+            return self.request_history(count);
+        }
+        match command {
+            Said::Nothing => Ok(()),
+            command if lacks_password(&command) => {
+                self.view.act(Action::SetDraft(format!("{} ", line.trim_end())));
+                Ok(())
+            }
+            _ => self.submit(line),
+        }
+    }
+
+    fn submit(&mut self, line: String) -> Result<(), Trouble> {
+        self.view.act(Action::SetDraft(line.clone()));
+        self.view.act(Action::Submit);
+        self.print()?;
+        if line.is_empty() || self.view.draft() != line || self.password_prompt().is_some() {
+            return Ok(());
+        }
+        if needs_confirmation(&line) {
+            return out::print("To cancel, type no.");
+        }
+        // The view keeps a refused line for editing, which is not possible here.
+        self.view.act(Action::SetDraft(String::new()));
+        match self.view.snapshot(&Viewport::default()).active {
+            Some(active) if active.is_draft_pending => {
+                out::print("! Not sent: too many lines are waiting for the server.")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn request_history(&mut self, count: &str) -> Result<(), Trouble> {
+        let count = if count.is_empty() { Some(HISTORY_DEFAULT) } else { count.parse().ok() };
+        match count.filter(|count| (1..=HISTORY_MAX).contains(count)) {
+            Some(count) => self.history = Some(HistoryRequest { count, loaded: None }),
+            None => out::print(&format!("! Usage: /history [N], with N from 1 to {HISTORY_MAX}."))?,
+        }
+        Ok(())
+    }
+
+    /// Requests another page if `/history` needs one. Returns whether a page is on its way.
+    fn load_history(&mut self, snapshot: &Snapshot) -> bool {
+        let (Some(request), Some(active)) = (&mut self.history, &snapshot.active) else {
+            return false;
+        };
+        let loaded = active.entries.iter().filter(|entry| entry.author.is_some()).count();
+        if loaded >= request.count || snapshot.connection != ConnectionState::Connected {
+            return false;
+        }
+        // A page that added nothing is not requested again.
+        if active.history == HistoryState::Unloaded
+            && request.loaded.replace(loaded) != Some(loaded)
+        {
+            self.view.act(Action::LoadOlder);
+            return true;
+        }
+        active.history == HistoryState::Loading
+    }
+
+    /// Prints what is new, unless the user is typing a password.
+    fn print(&mut self) -> Result<(), Trouble> {
+        if self.reader.is_reading_password() {
+            return Ok(());
+        }
+        let snapshot = self.view.snapshot(&ALL_ENTRIES);
+        if self.load_history(&snapshot) {
+            return Ok(());
+        }
+        let history = self.history.take().map(|request| request.count);
+        let notifications = std::mem::take(&mut self.notifications);
+        for line in self.transcript.update(&snapshot, &notifications, history) {
+            out::print(&line)?;
+        }
+        let last = snapshot.active.and_then(|active| active.entries.last().map(|entry| entry.id));
+        if let Some(last) = last.filter(|last| self.marked_read != Some(*last)) {
+            self.marked_read = Some(last);
+            self.view.act(Action::MarkRead(last));
+        }
+        Ok(())
+    }
+}
+
+/// Whether this is `/login NAME` or `/register NAME` without the password.
+const fn lacks_password(command: &Said) -> bool {
+    matches!(command, Said::Login(_, None) | Said::Register(_, None))
+}
+
+/// Whether the view keeps this draft in order to ask for confirmation.
+fn needs_confirmation(draft: &str) -> bool {
+    confirm::irreversible(&parse(draft)).is_some()
+}

@@ -1,0 +1,284 @@
+//! Turns successive snapshots into append-only lines, by printing only what has changed. It does no I/O.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use chatty_client::safe::one_line;
+use chatty_view::grammar::password_at;
+use chatty_view::{
+    ActiveConversation, ConnectionState, ConversationId, DeliveryState, EntryId, EntryKind,
+    Notification, Snapshot, TimelineEntry,
+};
+
+use crate::clock::{moment, now_ms};
+use crate::out::Paint;
+
+/// An outage is reported after this long. Most failovers are quicker.
+const OUTAGE_REPORT_MS: u64 = 2000;
+/// The most distinct connection errors reported in one outage.
+const OUTAGE_ERRORS_MAX: usize = 32;
+const BELL: char = '\x07';
+
+/// What has been printed so far.
+pub struct Transcript {
+    paint: Paint,
+    conversations: BTreeMap<ConversationId, Printed>,
+    active: Option<Heading>,
+    /// The user's last known nickname, which changes on logging in.
+    nick: String,
+    /// The last server that the session was connected to.
+    server: Option<String>,
+    /// The errors reported in the current outage, once it has been announced.
+    outage: Option<BTreeSet<String>>,
+}
+
+/// What has been printed of one conversation.
+#[derive(Default)]
+struct Printed {
+    /// Entry IDs grow in order of arrival, so every entry with a higher one is new.
+    newest: Option<EntryId>,
+    /// The user's messages whose failure has been reported.
+    failed: BTreeSet<EntryId>,
+    had_unread: bool,
+    /// Whether the unread messages have been announced. A notification can arrive before they are counted.
+    is_unread_announced: bool,
+}
+
+/// What has been announced about the active conversation. Its topic and pins arrive after it opens.
+struct Heading {
+    id: ConversationId,
+    name: String,
+    has_topic: bool,
+    has_pins: bool,
+}
+
+impl Transcript {
+    pub const fn new(paint: Paint) -> Self {
+        Self {
+            paint,
+            conversations: BTreeMap::new(),
+            active: None,
+            nick: String::new(),
+            server: None,
+            outage: None,
+        }
+    }
+
+    /// Returns the lines to print. With `history`, they include that many recent entries, even if printed before.
+    pub fn update(
+        &mut self,
+        snapshot: &Snapshot,
+        notifications: &[Notification],
+        history: Option<usize>,
+    ) -> Vec<String> {
+        let listed: BTreeSet<_> = snapshot.conversations.iter().map(|summary| summary.id).collect();
+        self.conversations.retain(|id, _| listed.contains(id));
+        let mut lines = Vec::new();
+        self.connection(snapshot, &mut lines);
+        if !snapshot.me.is_empty() && snapshot.me != self.nick {
+            self.nick.clone_from(&snapshot.me);
+            lines.push(format!("You are {}.", one_line(&self.nick)));
+        }
+        if let Some(active) = &snapshot.active {
+            self.heading(active, &mut lines);
+            self.entries(active, history, &mut lines);
+        }
+        self.other_conversations(snapshot, notifications, &mut lines);
+        if let Some(last) = lines.last_mut().filter(|_| !notifications.is_empty()) {
+            last.push(BELL);
+        }
+        lines
+    }
+
+    fn connection(&mut self, snapshot: &Snapshot, lines: &mut Vec<String>) {
+        match &snapshot.connection {
+            ConnectionState::Connected => {
+                let current = snapshot.servers.iter().find(|server| server.is_current);
+                let Some(name) = current.map(|server| server.name.to_string()) else { return };
+                let has_moved = self.server.replace(name.clone()).is_some_and(|old| old != name);
+                if self.outage.take().is_some() || has_moved {
+                    lines.push(format!("Connected to {name}."));
+                }
+            }
+            ConnectionState::Connecting { elapsed_ms, errors }
+                if *elapsed_ms >= OUTAGE_REPORT_MS =>
+            {
+                let reported = self.outage.get_or_insert_with(|| {
+                    lines.push("! No server is responding. Still trying.".to_owned());
+                    BTreeSet::new()
+                });
+                for error in errors {
+                    if reported.len() < OUTAGE_ERRORS_MAX && reported.insert(error.clone()) {
+                        lines.push(format!("! {}", one_line(error)));
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn heading(&mut self, active: &ActiveConversation, lines: &mut Vec<String>) {
+        self.active.take_if(|heading| heading.id != active.id || heading.name != active.name);
+        let heading = self.active.get_or_insert_with(|| {
+            lines.push(format!("Now in {}.", label(active.id, &active.name)));
+            // The next line that the user enters replaces the draft.
+            if !active.draft.is_empty() && password_at(&active.draft).is_none() {
+                lines.push(format!("Unsent draft: {}", one_line(&active.draft)));
+            }
+            Heading { id: active.id, name: active.name.clone(), has_topic: false, has_pins: false }
+        });
+        if !active.topic.is_empty() && !std::mem::replace(&mut heading.has_topic, true) {
+            lines.push(format!("Topic: {}", one_line(&active.topic)));
+        }
+        if active.pins > 0 && !std::mem::replace(&mut heading.has_pins, true) {
+            lines.push(format!("Pinned messages: {}. Type /pins to read them.", active.pins));
+        }
+    }
+
+    fn entries(
+        &mut self,
+        active: &ActiveConversation,
+        history: Option<usize>,
+        lines: &mut Vec<String>,
+    ) {
+        let printed = self.conversations.entry(active.id).or_default();
+        let mut entries = active.entries.as_slice();
+        if let Some(count) = history {
+            let authored = entries.iter().enumerate().filter(|(_, entry)| entry.author.is_some());
+            let first = authored.rev().take(count).last().map(|(index, _)| index);
+            entries = &entries[first.unwrap_or_default()..];
+            lines.push(if first.is_some() { "History:" } else { "No messages yet." }.to_owned());
+        }
+        let mut failed = BTreeSet::new();
+        for entry in entries {
+            if Some(entry.id) > printed.newest || (history.is_some() && entry.author.is_some()) {
+                lines.extend(render(entry, self.paint));
+            }
+            let (status, reason) = match &entry.delivery {
+                DeliveryState::Rejected(reason) => ("Not sent", reason),
+                DeliveryState::Unconfirmed(reason) => ("May not have been sent", reason),
+                _ => continue,
+            };
+            failed.insert(entry.id);
+            if !printed.failed.contains(&entry.id) {
+                lines.push(one_line(&format!("! {status}: {reason} (\"{}\")", entry.plain_text())));
+            }
+        }
+        printed.failed = failed;
+        printed.newest = printed.newest.max(active.entries.iter().map(|entry| entry.id).max());
+    }
+
+    /// Prints mentions and direct messages in full. Other unread messages are announced once per conversation.
+    fn other_conversations(
+        &mut self,
+        snapshot: &Snapshot,
+        notifications: &[Notification],
+        lines: &mut Vec<String>,
+    ) {
+        let active = snapshot.active.as_ref().map(|active| active.id);
+        for Notification { conversation, name, author, text, .. } in notifications {
+            if Some(*conversation) != active {
+                let (place, author) = (label(*conversation, name), self.paint.nick(author));
+                lines.push(format!("In {place}, {author}: {}", one_line(text)));
+                self.conversations.entry(*conversation).or_default().is_unread_announced = true;
+            }
+        }
+        for summary in &snapshot.conversations {
+            let printed = self.conversations.entry(summary.id).or_default();
+            let has_unread = summary.unread > 0 || summary.mentions > 0 || summary.is_new;
+            let had_unread = std::mem::replace(&mut printed.had_unread, has_unread);
+            if summary.is_active || (had_unread && !has_unread) {
+                printed.is_unread_announced = false;
+            } else if has_unread && !std::mem::replace(&mut printed.is_unread_announced, true) {
+                let place = label(summary.id, &summary.name);
+                lines.push(format!("New activity in {place}. Type /join {place} to read it."));
+            }
+        }
+    }
+}
+
+/// `#room` or `@nick`.
+fn label(id: ConversationId, name: &str) -> String {
+    match id {
+        ConversationId::Room(_) => format!("#{}", one_line(name)),
+        ConversationId::Person(_) => format!("@{}", one_line(name)),
+    }
+}
+
+/// A user's message is always one line, so that it can't imitate other output.
+fn render(entry: &TimelineEntry, paint: Paint) -> Vec<String> {
+    let text = entry.plain_text();
+    let time = paint.quiet(&moment(if entry.time_ms == 0 { now_ms() } else { entry.time_ms }));
+    let nick = entry.author.as_ref().map(|author| author.nick.as_str());
+    let nick = paint.nick(nick.filter(|nick| !nick.is_empty()).unwrap_or("you"));
+    vec![match entry.kind {
+        EntryKind::Info => return text.lines().map(one_line).collect(),
+        EntryKind::Error => format!("! {}", one_line(&text)),
+        EntryKind::Event => format!("{time} {}", paint.quiet(&one_line(&text))),
+        EntryKind::Emote => format!("{time} * {nick} {}", one_line(&text)),
+        EntryKind::Notice => format!("{time} Notice from {nick}: {}", one_line(&text)),
+        _ => format!("{time} {nick}: {}", one_line(&text)),
+    }]
+}
+
+#[cfg(test)]
+mod tests {
+    use chatty_view::{ConversationSummary, TextSpan};
+
+    use super::*;
+
+    /// A snapshot of one room with these messages.
+    fn snapshot(messages: &[(u64, &str, DeliveryState)]) -> Snapshot {
+        let mut active = ActiveConversation::default();
+        active.name = "tea".into();
+        for (id, text, delivery) in messages {
+            let mut entry = TimelineEntry::default();
+            (entry.id, entry.delivery) = (EntryId(*id), delivery.clone());
+            entry.text = vec![TextSpan::Text((*text).into())];
+            active.entries.push(entry);
+        }
+        let mut snapshot = Snapshot::default();
+        snapshot.conversations = vec![ConversationSummary::default()];
+        snapshot.active = Some(active);
+        snapshot
+    }
+
+    /// The new lines, without the time and author of messages.
+    fn update(transcript: &mut Transcript, snapshot: &Snapshot) -> Vec<String> {
+        let lines = transcript.update(snapshot, &[], None);
+        lines.iter().filter_map(|line| line.split(" you: ").last().map(str::to_owned)).collect()
+    }
+
+    #[test]
+    fn each_message_is_printed_once_even_if_it_arrives_late() {
+        let mut transcript = Transcript::new(Paint::None);
+        let first = (1, "first", DeliveryState::Replicated);
+        let before = snapshot(std::slice::from_ref(&first));
+        assert_eq!(update(&mut transcript, &before), ["Now in #tea.", "first"]);
+        let after = snapshot(&[(2, "late\n\x1b[2J", DeliveryState::Replicated), first]);
+        assert_eq!(update(&mut transcript, &after), ["late ⏎ \u{fffd}[2J"]);
+        assert_eq!(update(&mut transcript, &after), [""; 0]);
+    }
+
+    #[test]
+    fn a_rejected_message_is_reported_once() {
+        let mut transcript = Transcript::new(Paint::None);
+        update(&mut transcript, &snapshot(&[(1, "hi", DeliveryState::Sending)]));
+        let rejected = snapshot(&[(1, "hi", DeliveryState::Rejected("read-only".into()))]);
+        assert_eq!(update(&mut transcript, &rejected), ["! Not sent: read-only (\"hi\")"]);
+        assert_eq!(update(&mut transcript, &rejected), [""; 0]);
+    }
+
+    #[test]
+    fn an_outage_is_reported_after_a_delay_and_each_error_once() {
+        let mut transcript = Transcript::new(Paint::None);
+        let mut after = |elapsed_ms, errors: &[&str]| {
+            let errors = errors.iter().map(ToString::to_string).collect();
+            let mut snapshot = Snapshot::default();
+            snapshot.connection = ConnectionState::Connecting { elapsed_ms, errors };
+            update(&mut transcript, &snapshot)
+        };
+        assert_eq!(after(1000, &["a"]), [""; 0]);
+        assert_eq!(after(2000, &["a"]), ["! No server is responding. Still trying.", "! a"]);
+        assert_eq!(after(3000, &["a", "b"]), ["! b"]);
+    }
+}
