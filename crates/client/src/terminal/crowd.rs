@@ -15,7 +15,7 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, crowd: &MemberList, me: &str, clo
     let soft = sheet.theme.soft;
     let (mut y, mut above) = (area.y, None);
     for (at, person) in crowd.people.iter().enumerate() {
-        let part = if person.presence == Presence::Online { "here" } else { "away" };
+        let part = if person.presence == Presence::Online { "online" } else { "away" };
         let heading = match above {
             Some(above) if above == part => 0,
             Some(_) => 2,

@@ -44,7 +44,7 @@ export function MemberPanel({ memberList, me, now, openUserCard }: Props) {
   return (
     <div class="crowd" onKeyDown={roving.onKeyDown}>
       {part(
-        "Here",
+        "Online",
         memberList.people.filter((person) => person.presence === "online"),
       )}
       {part(
