@@ -13,7 +13,7 @@ fn the_composer_masks_passwords_and_asks_before_a_long_paste() {
     ann.comes_in("ann");
     ann.says("Good evening.");
     for (command, error) in
-        [("/identify", "there is no /identify"), ("/register", "Type your name")]
+        [("/identify", "Unknown command /identify"), ("/register", "Type your name")]
     {
         ann.types(&format!("{command} hunter2"));
         assert_eq!(ann.runs(MASK), "disc", "{command}");
