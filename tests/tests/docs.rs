@@ -122,21 +122,51 @@ fn ci_runs_what_the_readme_says() {
     assert!(read(".ci/run").lines().any(|line| line == "exec scripts/test"));
 }
 
+/// The README, the contributor guide and every page below `docs`.
+fn markdown_pages() -> Vec<PathBuf> {
+    let mut pages = files_below(&repository().join("docs"));
+    pages.retain(|file| file.extension().is_some_and(|extension| extension == "md"));
+    pages.extend(["README.md", "CONTRIBUTING.md"].map(|name| repository().join(name)));
+    pages
+}
+
+/// The anchor that GitHub generates for a Markdown line, if it is a heading.
+fn anchor(line: &str) -> Option<String> {
+    let title = line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' ')?;
+    let title = title.to_lowercase().replace(' ', "-");
+    Some(title.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect())
+}
+
 #[test]
 fn links_between_the_documents_lead_somewhere() {
-    let docs = fs::read_dir(repository().join("docs")).expect("docs").flatten();
-    let pages = docs.map(|entry| entry.path()).filter(|path| path.is_file());
-    for page in pages.chain([repository().join("README.md")]) {
+    for page in markdown_pages() {
         let text = fs::read_to_string(&page).expect("a page");
         let folder = page.parent().expect("a folder");
-        for link in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let file = link.split('#').next().unwrap_or_default();
-            if file.is_empty() || file.contains("://") {
-                continue;
+        let links = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
+        for link in links.filter(|link| !link.contains("://")) {
+            let (file, section) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { page.clone() } else { folder.join(file) };
+            assert!(target.exists(), "{}: {link} leads nowhere", page.display());
+            if !section.is_empty() {
+                let target = fs::read_to_string(target).expect("a page");
+                let is_found = target.lines().filter_map(anchor).any(|anchor| anchor == section);
+                assert!(is_found, "{}: no heading matches {link}", page.display());
             }
-            assert!(folder.join(file).exists(), "{}: {link} leads nowhere", page.display());
         }
     }
+}
+
+#[test]
+fn source_paths_in_the_documents_exist() {
+    let mut checked = 0;
+    for page in markdown_pages() {
+        let text = fs::read_to_string(&page).expect("a page");
+        for path in text.split('`').filter(|code| code.starts_with("crates/")) {
+            assert!(repository().join(path).exists(), "{}: {path} is missing", page.display());
+            checked += 1;
+        }
+    }
+    assert!(checked > 50, "only {checked} paths were found");
 }
 
 #[test]
