@@ -1,4 +1,4 @@
-//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/client.md`.
+//! The `chatty` program: interactive chat in a terminal, and commands for scripts. See `docs/user-guide.md`.
 
 mod accounts;
 mod args;

@@ -1,7 +1,7 @@
 //! A machine that is cloned with its memory: one run of one log goes on twice, on two disks.
 //!
 //! The world knows which of the two made what, and so what nobody may have: a log with events of both. The operator
-//! does what `docs/trouble.md` says about `FORK`: he stops the clone, starts the original again, wipes the servers that
+//! does what `docs/troubleshooting.md` says about `FORK`: he stops the clone, starts the original again, wipes the servers that
 //! hold the clone's copy, one at a time, and restarts those that reported it.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,4 +1,4 @@
-//! The page as `docs/page.md` has it: one name for all servers, with an address for each. Ann has it open at home.
+//! The page as `docs/web-hosting.md` has it: one name for all servers, with an address for each. Ann has it open at home.
 
 use chatty_tests::Browser;
 
@@ -139,7 +139,7 @@ fn a_page_behind_one_name_for_all_servers_outlives_its_own_and_a_change_of_netwo
         return;
     }
     let mut machines = Machines::new();
-    machines.types_block("docs/page.md", "page.toml");
+    machines.types_block("docs/web-hosting.md", "page.toml");
     let said = machines.live(OWN, &[KILLED, ELSEWHERE]);
     assert_eq!(said, ["Is anybody here?", "And now?", "Not said yet.", "Half a sentence."]);
 }
@@ -203,8 +203,8 @@ is_at 3
         shell.args(["-c", need]).current_dir(repository()).env("RUNLEVEL", "1");
         assert!(shell.status().is_ok_and(|done| done.success()), "install nginx and caddy");
         let mut machines = Machines::new();
-        machines.types_block("docs/page.md", "Caddyfile");
-        machines.types_block("docs/page.md", "nginx.conf");
+        machines.types_block("docs/web-hosting.md", "Caddyfile");
+        machines.types_block("docs/web-hosting.md", "nginx.conf");
         assert_eq!(machines.live(PROXIES, &[LED]), ["By nginx.", "By Caddy."]);
     }
 }

@@ -1,4 +1,4 @@
-//! Who may do what with a room: one table, which `docs/client.md` shows, and one question to it.
+//! Who may do what with a room: one table, which `docs/permissions.md` shows, and one question to it.
 //!
 //! What somebody may do depends on his [`Footing`] and the room's door; whether he may write, also on who may write
 //! there. Only the server that takes a request checks this. The others apply the result without checking again: they
@@ -121,7 +121,7 @@ deeds! {
     Delete = "delete it": Founder, Founder;
 }
 
-/// The tables of `docs/client.md`.
+/// The tables of `docs/permissions.md`.
 pub fn tables() -> String {
     let deeds = TABLE.iter().map(|(what, open, invited)| {
         format!("| {what} | {} | {} |", open.words(), invited.words())

@@ -78,7 +78,7 @@ token_key = "token.key"
 
 [web]
 # TCP addresses of the web app. On loopback nothing else is needed. Anywhere else, browsers need a
-# host name and a certificate that they trust (docs/page.md), for example:
+# host name and a certificate that they trust (docs/web-hosting.md), for example:
 #   listen = ["0.0.0.0:443"]
 #   address = "https://chat.example.org"
 #   certificate = "/etc/letsencrypt/live/chat.example.org/fullchain.pem"

@@ -13,7 +13,7 @@
 //!
 //! To add one, begin with a copy of `pins.rs` if it is about a message, of `quiet.rs` if it is about a person, of
 //! `doors.rs` if it is about a room, and of `TopicLine` in `topic.rs` if it only tells something. Who may do what is
-//! one table, in [`crate::chat::access`]. What is kept gets a line in `kept!` below. `docs/architecture.md` names the
+//! one table, in [`crate::chat::access`]. What is kept gets a line in `kept!` below. `docs/adding-a-feature.md` names the
 //! other files that it takes.
 
 pub mod appoint;
