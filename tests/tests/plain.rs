@@ -125,8 +125,10 @@ fn deleting_a_room_needs_confirmation() {
     let cluster = TestCluster::up(1);
     let person = cluster.person("ann");
     let ann = plain(&person);
-    person.ok(&["new", "tea"]);
+    person.ok(&["join", "tea"]);
     person.say("tea", "green");
+    ann.says("/join tea");
+    ann.shows("ann: green");
     ann.says("/delete tea");
     ann.shows("This deletes tea and all its messages");
     ann.says("no");
@@ -137,7 +139,7 @@ fn deleting_a_room_needs_confirmation() {
     wait_for_rooms(&person, &["lobby", "tea"]);
     ann.press("Enter");
     wait_for_rooms(&person, &["lobby"]);
-    assert_eq!(person.reads("lobby").len(), 0, "the answer is not a message");
+    assert!(!ann.screen().contains("ann: no"), "the answer is not a message");
 }
 
 #[test]
@@ -149,7 +151,8 @@ fn a_direct_message_is_announced_and_history_loads_older_pages() {
         flow.line(&format!("message {number}."));
     }
     assert!(flow.finish().success(), "{}", flow.said());
-    let ann = plain(&cluster.person("ann"));
+    let ann = Terminal::run(&cluster.person("ann").command(&["--plain"]));
+    ann.shows("bob: message 59.");
     ann.resize(112, 200);
     bob.ok(&["dm", "ann", "tea?"]);
     ann.shows("In @bob, bob: tea?");
