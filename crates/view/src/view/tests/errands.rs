@@ -96,7 +96,7 @@ fn a_device_is_taken_back_by_a_part_of_its_name() {
     }
     face.types("/logout laptop");
     assert_eq!(face.asked::<TakeBack>(), [TakeBack { device: DeviceId::new(2) }]);
-    assert_eq!(answer(&face), "old Logged out Laptop.");
+    assert_eq!(answer(&face), "Logged out old Laptop.");
 }
 
 #[test]

@@ -111,10 +111,7 @@ fn whom_the_owner_lets_invite_people_and_an_op_invites_to_his_room() {
     world.open(bob, "tea", Mode::Join);
     let to_tea = invite(&mut world, bob, Some(RoomId::public("tea")), 5);
     let told = at_closed_door(&mut world, "eve", Some(&to_tea));
-    assert!(
-        told.starts_with("Forbidden: this invitation is for people who have an account"),
-        "{told}"
-    );
+    assert!(told.starts_with("Forbidden: this invitation is for existing accounts only"), "{told}");
     let lets = Appoint { room: RoomId::cluster(), account: second, rank: Rank::Op };
     assert_eq!(ask(&mut world, ann, &lets), "done");
     assert_eq!(ask(&mut world, bob, &invites), "done");
