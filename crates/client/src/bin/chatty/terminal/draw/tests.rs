@@ -44,7 +44,7 @@ fn picture(buffer: &Buffer) -> String {
 }
 
 fn snapshot(name: &str, buffer: &Buffer) {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/terminal/snapshots");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/src/bin/chatty/terminal/snapshots");
     let (file, seen) = (format!("{folder}/{name}.txt"), picture(buffer));
     if std::env::var_os("CHATTY_SNAPSHOTS").is_some_and(|wish| wish == "write") {
         std::fs::write(file, seen).unwrap();
