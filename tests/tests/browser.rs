@@ -9,15 +9,10 @@ use chatty_tests::{Browser, LONG, Page, Person, Step, TestCluster, eventually, r
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-#[path = "browser/invitations.rs"]
 mod invitations;
-#[path = "browser/rooms.rs"]
 mod rooms;
-#[path = "browser/composer.rs"]
 mod composer;
-#[path = "browser/passwords.rs"]
 mod passwords;
-#[path = "browser/slow.rs"]
 mod slow;
 
 const ROOM: &str = "lobby";

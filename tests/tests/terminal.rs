@@ -5,11 +5,8 @@ use chatty_tests::{
 };
 use nix::sys::signal::Signal;
 
-#[path = "terminal/mistakes.rs"]
 mod mistakes;
-#[path = "terminal/news.rs"]
 mod news;
-#[path = "terminal/window.rs"]
 mod window;
 
 /// The box of the room in which everybody begins, while it is empty.
