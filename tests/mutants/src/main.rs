@@ -114,7 +114,7 @@ fn run(cli: &Cli) -> Result<(), String> {
     let root = cli.root.canonicalize().map_err(|error| error.to_string())?;
     let name = cli.tests.as_deref().unwrap_or("core");
     let (mutants, sources) = list::list(&root, name)?;
-    let folder = root.join("tests/mutants/results");
+    let folder = root.join("target/mutant-results");
     let mut results = Results::load(&folder, sources.keys());
     let explained = Explained::load(&root.join("tests/mutants/explained.txt"));
     let mut session = Session {

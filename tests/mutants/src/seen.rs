@@ -74,7 +74,7 @@ pub fn look(
     let named: BTreeSet<&str> =
         verdicts.filter(|said| said.is_of_tests()).map(|said| said.by.as_str()).collect();
     let rest: Vec<&Test> = tests.iter().filter(|test| !named.contains(&*test.name)).collect();
-    let file = session.root.join(format!("tests/mutants/seen/{}.txt", session.name));
+    let file = session.root.join(format!("target/mutant-results/tests/{}.txt", session.name));
     let mut kept = read(&file);
     kept.retain(|name, (print, _)| {
         rest.iter().any(|test| test.name == *name && test.fingerprint == *print)
