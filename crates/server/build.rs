@@ -1,13 +1,13 @@
-//! Lists the files of the built page, which become part of the program: it needs neither Node nor a folder
-//! beside it to show them.
+//! Lists the files of the built web app, so that they are embedded in the program and it needs
+//! neither Node nor an asset folder.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// The built page, from this folder.
+/// The built web app, relative to this folder.
 const BUILT: &str = "../page/built";
-/// Shown where there is none.
+/// The placeholder that is served if the web app is not built.
 const BARE: &str = "src/gateway/web/bare.html";
 
 fn main() -> io::Result<()> {
@@ -17,15 +17,17 @@ fn main() -> io::Result<()> {
         add(Path::new(BUILT), "", &mut files)?;
         files.sort();
     } else {
-        // It changes when the page comes. A folder that is not there would count as changed each time.
+        // This file changes when the web app is added. A missing folder would count as changed on
+        // every build.
         println!("cargo::rerun-if-changed=../../Cargo.lock");
         files.push(("index.html".to_owned(), BARE.into()));
     }
     let mut list = String::from("&[\n");
     for (name, path) in files {
-        // From the folder where the compiler finds this package: a checkout can be moved with all that was built.
+        // Relative to the package folder, so that a checkout can be moved together with its build
+        // output.
         let path = format!("/{}", path.display());
-        // Writing to a text cannot fail.
+        // Writing to a `String` cannot fail.
         let _ = writeln!(
             list,
             "    ({name:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),"
@@ -36,7 +38,7 @@ fn main() -> io::Result<()> {
     fs::write(Path::new(&out).join("pages.rs"), list)
 }
 
-/// All files in a folder and those in it, by their path in the built page.
+/// Adds all files under a folder, named by their path in the web app.
 fn add(folder: &Path, above: &str, files: &mut Vec<(String, PathBuf)>) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();

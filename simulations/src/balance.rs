@@ -1,5 +1,5 @@
-//! Servers come and go, and their clients spread evenly again: soon enough, with one move each, and nobody is without a
-//! server for long.
+//! Checks that clients rebalance evenly as servers come and go: promptly, with one move each, and
+//! without long outages.
 
 use std::time::Duration;
 
@@ -13,14 +13,14 @@ use crate::faults::Swarm;
 use crate::luck::Stream;
 use crate::world::{Action, Failure, World};
 
-/// Servers of a run.
+/// The number of servers.
 const SERVERS: usize = 3;
 
-/// A client came to a server.
+/// A client's attach to a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Arrival {
     at: Time,
-    /// How long it had no server, and why: it was asked to go, or lost the one it had.
+    /// How long it was disconnected, and whether it was asked to move or lost its server.
     after: Option<(Duration, Left)>,
 }
 
@@ -31,7 +31,7 @@ enum Left {
     Lost,
 }
 
-/// Where a client was.
+/// The history of a client's attaches.
 #[derive(Debug, Default)]
 pub(crate) struct Journey {
     arrivals: Vec<Arrival>,
@@ -52,24 +52,24 @@ impl Journey {
     }
 }
 
-/// What became of the clients.
+/// How the clients are distributed, and how they moved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Spread {
-    /// How many each server has.
+    /// The number of clients on each server.
     pub clients: Vec<usize>,
     /// How many moves they made because a server asked them to.
     pub moves: usize,
-    /// The longest time that a client was without a server because of such a move.
+    /// The longest outage that such a move caused.
     pub outage: Duration,
-    /// The shortest time between coming to a server and being asked to go.
+    /// The shortest time between attaching to a server and being asked to move.
     pub stay: Duration,
 }
 
-/// All servers are restarted one after the other while people talk. Then nothing more happens. Returns how the clients
-/// were spread right after that, and after the calm.
+/// Restarts all servers in turn while users chat, then runs without faults for `calm`. Returns the
+/// distribution right after the restarts and at the end.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn rolling_restart(
     seed: u64,
     clients: usize,
@@ -87,10 +87,10 @@ pub fn rolling_restart(
     Ok((left, after))
 }
 
-/// Nothing happens: people talk.
+/// Lets users chat without any faults.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn calm(seed: u64, clients: usize, long: Duration) -> Result<Spread, Failure> {
     let mut world = gathered(seed, clients)?;
     let began = world.time;
@@ -100,11 +100,11 @@ pub fn calm(seed: u64, clients: usize, long: Duration) -> Result<Spread, Failure
     Ok(spread)
 }
 
-/// Servers are killed and come back, one in each period. Returns what became of the clients during that, and in the
-/// calm after it.
+/// Kills and restarts one server per period. Returns the distribution during that, and in the
+/// fault-free time afterwards.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn come_and_go(
     seed: u64,
     clients: usize,
@@ -136,7 +136,7 @@ fn gathered(seed: u64, clients: usize) -> Result<World, Failure> {
 }
 
 impl World {
-    /// As an operator does it: drained, stopped, started, and waited for.
+    /// Restarts a server as an operator would: drain, stop, start and wait.
     fn restart_in_order(&mut self, n: usize) -> Result<(), Failure> {
         let limit = Duration::from_secs(60);
         self.give(n, Input::Drain);
@@ -166,7 +166,7 @@ impl World {
         Err(self.failure("the servers are not linked again".into()))
     }
 
-    /// Where the clients are, and what happened to them since then.
+    /// The clients' current distribution, and their moves since this time.
     fn spread(&self, since: Time) -> Spread {
         let at = |n: usize| {
             let here = |person: &&crate::person::Person| {

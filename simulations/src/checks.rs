@@ -1,4 +1,5 @@
-//! Whether a server is right about what others hold, and in what it announces and says.
+//! Checks a server's claims: what it believes its peers hold, what it announces, and what it tells
+//! clients.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,8 @@ use crate::server::Server;
 use crate::world::World;
 
 impl World {
-    /// If a server counts events for the disk of another one that has told it everything, they are there.
+    /// Checks that the events that a server counts for a peer's disk are on that disk, once the
+    /// peer has reported everything.
     pub(crate) fn check_beliefs(&self, n: usize, replica: &Replica) -> Result<(), String> {
         for (id, cable) in &self.cables {
             let Some(side) = cable.ends.iter().position(|end| *end == n) else { continue };
@@ -40,7 +42,8 @@ impl World {
         Ok(())
     }
 
-    /// If a server believes that another one holds events, it does. (Two machines of one run hold different events.)
+    /// Checks that a peer holds the events that a server believes it holds. Skipped while a run is
+    /// forked, because its two machines hold different events.
     fn check_held(
         &self,
         n: usize,
@@ -62,7 +65,7 @@ impl World {
         Ok(())
     }
 
-    /// What a server announces is on its disk.
+    /// Checks that the events that a server announces are on its disk.
     pub(crate) fn check_haves(&self, n: usize, frame: &Frame) -> Result<(), String> {
         let (Frame::Have(haves) | Frame::Vector(haves)) = frame else { return Ok(()) };
         for have in &haves.haves {
@@ -77,7 +80,7 @@ impl World {
         Ok(())
     }
 
-    /// Whatever a server says of a message is true.
+    /// Checks that what a server tells a client about a message is true.
     pub(crate) fn check_said(
         &self,
         n: usize,
@@ -100,7 +103,8 @@ impl World {
                     let slots: BTreeSet<usize> =
                         self.servers.iter().filter(had).map(|server| server.place).collect();
                     let disks = slots.len();
-                    // For what a cloned machine took while it ran twice, that word proves nothing.
+                    // This guarantee doesn't cover messages that a machine accepted while it was
+                    // cloned.
                     let twins = || self.of_twins().contains_key(&(sent.room, sent.mid));
                     if disks <= self.swarm.servers / 2 && !twins() {
                         return Err(format!(

@@ -18,10 +18,12 @@ const SERVERS: usize = 3;
 /// Messages in each phase.
 const MESSAGES: usize = 6;
 
-/// All servers restart at different moments, with old clocks and disks of different age. Later the clocks are set.
+/// All servers restart at different times, with old clocks and disks of different ages. The clocks
+/// are corrected later.
 ///
 /// # Errors
-/// A server took no messages, a message was misplaced or erased, or another rule was broken.
+/// A server accepted no messages, a message was misplaced or erased, or another invariant was
+/// violated.
 pub fn all_boot_with_old_clocks(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
     let mut world = world_with_retention(&mut rng)?;
@@ -30,7 +32,7 @@ pub fn all_boot_with_old_clocks(seed: u64) -> Result<(), Failure> {
     world.go_to(world.time + Duration::from_secs(10))?;
     let before = send(&mut world, (first + 1) % SERVERS)?;
 
-    // In 1970, or by a time that was saved to a file some hours ago.
+    // The clock restarts in 1970, or from a time that was saved to a file some hours ago.
     let behind_ms = if seed.is_multiple_of(2) { 2 * HOUR_MS } else { WALL_MS - 60_000 };
     for n in 0..SERVERS {
         world.kill(n);
@@ -51,11 +53,11 @@ pub fn all_boot_with_old_clocks(seed: u64) -> Result<(), Failure> {
     world.settle().map(drop)
 }
 
-/// An isolated server takes messages with a clock that is ahead, and they reach every disk. Then all servers restart,
-/// with right clocks or with old ones.
+/// An isolated server accepts messages with a clock that is ahead, and they reach every disk. Then
+/// all servers restart, with correct clocks or old ones.
 ///
 /// # Errors
-/// The cluster followed that clock, a message was erased, or another rule was broken.
+/// The cluster followed that clock, a message was erased, or another invariant was violated.
 pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
     let mut world = world_with_retention(&mut rng)?;
@@ -76,7 +78,7 @@ pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     (1..SERVERS).for_each(|server| world.later(0, Action::Start { server }));
     world.go_to(world.time + Duration::from_secs(3))?;
     world.servers[0].drift_ms = 0;
-    // With this write the server saves that it was overruled.
+    // With this write, the server persists that its clock was overruled.
     let wrote_ahead = ahead(&world, 0);
     send(&mut world, 1)?;
 
@@ -96,7 +98,7 @@ pub fn one_clock_was_ahead(seed: u64) -> Result<(), Failure> {
     world.settle().map(drop)
 }
 
-/// A healthy cluster that keeps messages for an hour.
+/// A healthy cluster that retains messages for an hour.
 fn world_with_retention(rng: &mut Rng) -> Result<World, Failure> {
     let retention = Retention { age_ms: HOUR_MS, messages: 0 };
     let swarm = Swarm { retention, ..Swarm::calm(SERVERS, MESSAGES) };
@@ -120,7 +122,8 @@ fn all_ready(world: &mut World) -> Result<(), Failure> {
     Err(world.failure("not all servers take messages".into()))
 }
 
-/// Everybody sends a message, and retention has time to run. Returns the room's messages on server `n`, in order.
+/// Every user sends a message, and retention has time to run. Returns the room's messages on server
+/// `n`, in order.
 fn send(world: &mut World, n: usize) -> Result<Vec<Mid>, Failure> {
     world.talk(MESSAGES, Duration::from_secs(1))?;
     world.go_to(world.time + Duration::from_secs(5))?;

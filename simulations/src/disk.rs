@@ -1,5 +1,5 @@
-//! A virtual disk: what is synced survives a crash; a write under way survives whole or not at
-//! all, as the database promises of its atomic batches. What is on it may be lost or damaged.
+//! A simulated disk. Synced data survives a crash. A write in progress survives entirely or not at
+//! all, as the database guarantees for its atomic batches. Faults can lose or corrupt the contents.
 
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
@@ -17,11 +17,11 @@ use chatty_core::time::Key;
 
 use crate::rot::Rot;
 
-/// What is on a disk.
+/// The contents of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Disk {
     written: kit::Disk,
-    /// Which events are not as they were written, unnoticed.
+    /// The events that are silently corrupted.
     pub(crate) rot: Rot,
 }
 
@@ -40,7 +40,7 @@ impl DerefMut for Disk {
 }
 
 impl Disk {
-    /// A seeded bug: the index of a batch was written after its events, and is lost.
+    /// A seeded bug: a batch's index was written after its events and is lost.
     #[cfg(chatty_bugs)]
     pub(crate) fn lose_index(&mut self, batch: &Batch) {
         for identity in batch.entries.iter().filter_map(|entry| entry.event.identity()) {
@@ -48,19 +48,19 @@ impl Disk {
         }
     }
 
-    /// Whether features have changed something: an older release does not open it.
+    /// Whether it holds feature state, which an older release refuses to open.
     pub(crate) fn has_features(&self) -> bool {
         self.registers.keys().any(is_of_feature)
     }
 
-    /// Changes of features were kept, but not applied.
+    /// Drops the feature state, as if its changes were stored but never applied.
     pub(crate) fn forget_features(&mut self) {
         self.registers.retain(|key, _| !is_of_feature(key));
         self.lost.retain(|_, key| !is_of_feature(key));
     }
 
-    /// A new disk from what comes before the damage in each log. Each log is damaged from a drawn place on, or not at
-    /// all.
+    /// Builds a new disk from the undamaged prefix of each log. Each log is damaged from a random
+    /// position on, or not at all.
     #[must_use]
     pub fn cut_out_damage(&self, rng: &mut Rng) -> Self {
         let mut kept = self.made_anew(|log, events| {
@@ -74,7 +74,8 @@ impl Disk {
         kept
     }
 
-    /// One event is damaged. Returns a new disk from all that comes before it, and the events behind it in its log.
+    /// Treats one event as damaged. Returns a new disk without it and its successors in its log,
+    /// and those successors.
     #[must_use]
     pub(crate) fn cut_out(&self, damaged: EventId) -> (Self, Vec<Entry>) {
         let at = usize::try_from(damaged.seq).unwrap_or(usize::MAX);
@@ -88,7 +89,7 @@ impl Disk {
         (kept, behind.unwrap_or_default().to_vec())
     }
 
-    /// A new disk from what comes before the first flipped event in each log.
+    /// Builds a new disk from each log's prefix before its first corrupted event.
     #[must_use]
     pub(crate) fn cut_out_rot(&self) -> Self {
         let mut kept = self.made_anew(|log, events| events.min(self.rot.sound(log)));
@@ -96,14 +97,14 @@ impl Disk {
         kept
     }
 
-    /// What a backup of this disk becomes on another server: the logs and the holders of the slots are kept, and
-    /// everything else is made anew from them.
+    /// The disk that restoring a backup on another server produces. The logs and the holders of the
+    /// server names are kept, and everything else is rebuilt from them.
     #[must_use]
     pub fn restored(&self) -> Self {
         self.made_anew(|_, events| events)
     }
 
-    /// A new disk from the first events of each log, as many as `sound` says.
+    /// Builds a new disk from the first events of each log. `sound` returns how many.
     fn made_anew(&self, mut sound: impl FnMut(Log, usize) -> usize) -> Self {
         let mut made = Self::default();
         made.slots.clone_from(&self.slots);
@@ -115,30 +116,31 @@ impl Disk {
         made
     }
 
-    /// How many events are on it.
+    /// The number of events on the disk.
     pub fn events(&self) -> usize {
         self.logs.values().map(Vec::len).sum()
     }
 
-    /// The indexes, registers and sums follow from the logs, whatever order those came in.
+    /// Checks that the indexes, registers and sums follow from the logs, in whatever order those
+    /// arrived.
     ///
     /// # Panics
-    /// If an index, a register or a sum is not: a batch was not written as a whole.
+    /// If one of them doesn't, which means that a batch was not written atomically.
     pub fn assert_derived(&self) {
         let mut made = Self::default();
         for entries in self.logs.values() {
             made.commit(&Batch { entries: entries.clone(), ..Batch::default() });
         }
-        // A conversation stays known when all that was said in it is erased.
+        // A direct conversation stays known after all its messages are erased.
         let registers = |disk: &Self| {
             let mut registers = disk.registers.clone();
             registers.retain(|key, _| !matches!(key, RegisterKey::Direct(_)));
             registers
         };
         assert_eq!(registers(self), registers(&made), "registers are what the logs say");
-        // What is below a floor is erased little by little.
+        // Messages below a retention cutoff are erased gradually.
         let kept = |identity: &Identity| identity.mid.unix_ms() > self.floor_ms(identity.room);
-        // A change is still known by its name when nothing is left of it in the logs.
+        // A change stays in the index after it is gone from the logs.
         let keys = |disk: &Self| {
             let mut keys = disk.keys.clone();
             keys.retain(|identity, _| kept(identity) && !identity.is_of_change());
@@ -164,17 +166,18 @@ impl Disk {
         }
     }
 
-    /// Whether it knows what other disks hold.
+    /// Whether it records what other disks hold.
     pub fn names_disks(&self) -> bool {
         !self.disks.is_empty()
     }
 
-    /// Forgets what other disks hold: no server will start from this one.
+    /// Drops the records of what other disks hold. Use this only if no server will start from the
+    /// disk.
     pub fn forget_disks(&mut self) {
         self.disks.clear();
     }
 
-    /// How much it can be trusted.
+    /// The disk's health.
     pub const fn standing(&self) -> Standing {
         self.written.standing
     }
@@ -184,7 +187,7 @@ impl Disk {
         &self.written.logs
     }
 
-    /// Messages of ids up to this unix millisecond are gone from a room.
+    /// A room's retention cutoff: messages with IDs up to this Unix millisecond are gone.
     pub fn floor_ms(&self, room: RoomId) -> u64 {
         match self.registers.get(&RegisterKey::Floor(room)) {
             Some(Register::Floor { ms, .. }) => *ms,
@@ -192,13 +195,13 @@ impl Disk {
         }
     }
 
-    /// Every log by its chains: equal for equal logs, even if one has erased more.
+    /// The hash chain of every log. Equal logs have equal chains, even if one has erased more.
     pub fn chains(&self) -> BTreeMap<Log, Vec<u64>> {
         let chains = |entries: &Vec<Entry>| entries.iter().map(|entry| entry.chain).collect();
         self.logs.iter().map(|(log, entries)| (*log, chains(entries))).collect()
     }
 
-    /// Whether something is there that is below its room's floor.
+    /// Whether it still holds a message below its room's retention cutoff.
     pub fn is_unerased(&self) -> bool {
         let below = |identity: &Identity| identity.mid.unix_ms() <= self.floor_ms(identity.room);
         self.keys.keys().filter(|identity| !identity.is_of_change()).any(below)
@@ -221,18 +224,18 @@ impl Disk {
         self.places.keys().copied()
     }
 
-    /// What every register holds.
+    /// The value of every register.
     pub const fn registers(&self) -> &BTreeMap<RegisterKey, Register> {
         &self.written.registers
     }
 
-    /// What each room's sum says.
+    /// The checksum of each room that has messages.
     pub fn sums(&self) -> BTreeMap<RoomId, Sum> {
         let full = self.sums.iter().filter(|(_, sum)| sum.messages > 0);
         full.map(|(room, sum)| (*room, *sum)).collect()
     }
 
-    /// Whether a message is there.
+    /// Whether it holds this message.
     pub fn has(&self, identity: &Identity) -> bool {
         self.keys.contains_key(identity)
     }

@@ -1,5 +1,5 @@
-//! What each setting of `feeds` costs in a calm mesh: copies of an event pushed per broadcast,
-//! before and after the receivers have pruned.
+//! Measures the cost of each `feeds` setting in a fault-free mesh: the copies pushed per broadcast
+//! event, before and after the receivers have pruned.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -11,27 +11,27 @@ use chatty_core::rng::Rng;
 use crate::faults::Swarm;
 use crate::world::{Failure, World};
 
-/// One line of the table.
+/// One row of the results.
 #[derive(Clone, Copy, Debug)]
 pub struct Cost {
-    /// Servers, all linked to each other.
+    /// The number of servers, fully connected.
     pub servers: usize,
     /// How many links push each log to a server.
     pub feeds: Feeds,
-    /// Copies pushed per event while nothing is pruned yet.
+    /// Copies pushed per event before any pruning.
     pub first: f64,
-    /// Copies pushed per event once prunes have ceased.
+    /// Copies pushed per event after pruning has settled.
     pub settled: f64,
-    /// `Have` frames sent per event then.
+    /// `Have` frames sent per event after pruning has settled.
     pub haves: f64,
-    /// Copies sent because somebody asked, in all: none without faults.
+    /// The total number of copies sent on request. It is zero without faults.
     pub repairs: u64,
 }
 
-/// Measures one setting; a person at every server talks.
+/// Measures one setting, with one user sending at each server.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn cost(servers: usize, feeds: Feeds, seed: u64) -> Result<Cost, Failure> {
     let swarm = Swarm { feeds, ..Swarm::calm(servers, servers) };
     let mut world = World::with(swarm, Rng::new(seed));
@@ -39,7 +39,7 @@ pub fn cost(servers: usize, feeds: Feeds, seed: u64) -> Result<Cost, Failure> {
     let start = world.totals();
     world.talk(2 * servers, Duration::from_secs(2))?;
     let first = world.totals();
-    // Prunes are at most one a second for each log and link.
+    // There is at most one prune per second for each log and link.
     world.talk(20 * servers, Duration::from_secs(30))?;
     let warm = world.totals();
     let said = 10 * servers;
@@ -58,7 +58,7 @@ pub fn cost(servers: usize, feeds: Feeds, seed: u64) -> Result<Cost, Failure> {
     })
 }
 
-/// The settings of the table.
+/// The settings to measure.
 pub fn settings() -> Vec<(usize, Feeds)> {
     let some = |n| NonZeroU8::new(n).map_or(Feeds::All, Feeds::Some);
     let mut settings = Vec::new();

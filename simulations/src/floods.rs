@@ -1,9 +1,9 @@
-//! Too much load, one kind at a time. What is asked beyond a bound is refused with the time to come again. What is
-//! pushed or shown beyond one is dropped, and fetched later. In the end every message that was said is there once, and
-//! everybody has been shown it.
+//! Overloads the cluster in one way at a time. A request beyond a limit is refused with a retry
+//! time. Data pushed or delivered beyond a limit is dropped and fetched later. In the end, every
+//! sent message must be stored once and delivered to everyone.
 //!
-//! Bounds are so tight that a short run meets them a hundred times. That they hold is checked after
-//! every step (`assert_invariants`) and by the peaks that are written down here.
+//! The limits are so tight that a short run hits them a hundred times. They are checked after every
+//! step (`assert_invariants`) and by the peaks recorded here.
 
 use std::time::Duration;
 
@@ -17,18 +17,18 @@ use crate::luck::Stream;
 use crate::strike::Relent;
 use crate::world::{Action, Failure, World};
 
-/// Who asks too much, or is too slow.
+/// The kind of overload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flood {
-    /// A client says ten times as much as one may.
+    /// A client sends at ten times its rate limit.
     Client,
-    /// Many clients say ten times as much in one room as one server takes for it.
+    /// Many clients send to one room at ten times a server's rate limit for it.
     Room,
-    /// Servers push to one whose disk takes half a second a write.
+    /// Servers push to one whose disk takes half a second per write.
     Server,
-    /// A client takes nothing for seconds while the others talk.
+    /// A client reads nothing for seconds while the others send.
     SlowClient,
-    /// A server takes nothing for seconds while the others talk.
+    /// A server reads nothing for seconds while the others send.
     SlowPeer,
 }
 
@@ -38,25 +38,25 @@ impl Flood {
         [Self::Client, Self::Room, Self::Server, Self::SlowClient, Self::SlowPeer];
 }
 
-/// What happened at the bounds.
+/// How often the limits were hit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Felt {
     /// Requests refused as busy.
     pub refusals: u64,
-    /// Gaps that clients were told of.
+    /// Gaps reported to clients.
     pub gaps: u64,
     /// Live queues dropped.
     pub overflows: u64,
-    /// Turns of a loop after which the disk was too far behind to take more.
+    /// Loop iterations after which the disk was too far behind to accept more.
     pub full: u64,
-    /// Most bytes that waited for a disk.
+    /// The peak number of bytes waiting for a disk.
     pub unsaved: usize,
-    /// Messages said.
+    /// Messages sent.
     pub messages: u64,
 }
 
 impl Felt {
-    /// Notes what clients are told. A refusal for now says when it may be tried again.
+    /// Records an item sent to a client. A temporary refusal must include a retry time.
     pub(crate) fn item(&mut self, item: &Item) -> Result<(), String> {
         match item {
             Item::Refused(refused) if refused.code == Code::Busy => {
@@ -72,17 +72,17 @@ impl Felt {
     }
 }
 
-/// How many messages a second one session may say, and one room may get, when that is what floods.
+/// The messages per second allowed for a session or a room, when that is the overloaded limit.
 const RATE: u32 = 20;
-/// The bound of the queue that is made too short.
+/// The size of the queue that is deliberately too small.
 pub const QUEUE_BYTES: usize = 4000;
-/// How long somebody is stuck: too short to end a link or a session.
+/// How long the slow party stalls. It is too short to end a link or a session.
 const SLOW: Duration = Duration::from_millis(1500);
 
-/// Floods a calm cluster, and waits until nothing of it is left.
+/// Overloads a healthy cluster and waits until it has recovered.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn run(flood: Flood, seed: u64) -> Result<Felt, Failure> {
     let mut rng = Rng::new(seed);
     let drawn = Swarm::draw_first(&mut rng);
@@ -136,7 +136,7 @@ fn limits(flood: Flood) -> Limits {
     match flood {
         Flood::Client => Limits { session_rate: RATE, ..usual },
         Flood::Room => Limits { room_rate: RATE, ..usual },
-        // What is taken at once is taken whole: a frame, and the events that waited for it.
+        // A batch is accepted as a whole: a frame, and the events that waited for it.
         Flood::Server => Limits {
             unsaved_bytes: QUEUE_BYTES,
             range_window_bytes: QUEUE_BYTES / 2,

@@ -1,4 +1,5 @@
-//! A healed world: what must become equal on all servers, and what must hold then.
+//! Convergence checks: what must become equal on all servers once the faults are healed, and what
+//! must hold then.
 
 use chatty_core::io::Standing;
 
@@ -7,7 +8,7 @@ use crate::server::Server;
 use crate::world::World;
 
 impl World {
-    /// What is not equal yet in a healed world, in words.
+    /// Describes what has not converged yet.
     pub(crate) fn differences(&self) -> Option<String> {
         if let Some(server) = self.originals().find(|server| !server.is_alive()) {
             return Some(format!("{} is down", server.slot));
@@ -44,7 +45,7 @@ impl World {
                 Standing::Lossy => {
                     return Some(format!("{} has not made good what it lost", server.slot));
                 }
-                // The first edition's operator looks once.
+                // In the simulator's first version, the operator checks only once.
                 Standing::RolledBack if !self.is_many() => {}
                 Standing::RolledBack => {
                     return Some(format!("{} has to be wiped", server.slot));
@@ -60,7 +61,7 @@ impl World {
         None
     }
 
-    /// Everything that must hold once all agree.
+    /// Checks everything that must hold after convergence.
     pub(crate) fn final_checks(&self) -> Result<(), String> {
         let first = &self.servers[0];
         let put_back = self

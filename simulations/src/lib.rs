@@ -1,9 +1,10 @@
-//! chatty's core against a virtual network, disk and clock: one seed, one history.
+//! Deterministic simulation of chatty's core on a virtual network, disk and clock. One seed yields
+//! one history.
 //!
-//! A run draws its faults and bounds ([`faults::Swarm`]), lives through them with every invariant
-//! checked after every step, is healed, and must converge. The machines under test are the real
-//! ones: [`chatty_core::replica::Replica`], [`chatty_core::client::Client`] and the view through which a
-//! person sees it, [`chatty_view::View`].
+//! A run generates its faults and limits ([`faults::Swarm`]) and executes them, checking every
+//! invariant after every step. It is then healed and must converge. The state machines under test
+//! are the real ones: [`chatty_core::replica::Replica`], [`chatty_core::client::Client`], and the
+//! user's [`chatty_view::View`].
 
 pub mod balance;
 mod checks;
@@ -41,18 +42,18 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use world::{Failure, Report, World};
 
-/// Runs the world of a seed. A broken invariant of the core is a failure like any other.
+/// Runs the world of a seed. A panic in the core counts as a failure.
 ///
 /// # Errors
-/// What was wrong, and when.
+/// What went wrong, and when.
 pub fn run(seed: u64) -> Result<Report, Failure> {
     live(&mut World::new(seed))
 }
 
-/// Lives through a world. A broken invariant of the core is a failure like any other.
+/// Runs a world. A panic in the core counts as a failure.
 ///
 /// # Errors
-/// What was wrong, and when.
+/// What went wrong, and when.
 pub fn live(world: &mut World) -> Result<Report, Failure> {
     match catch_unwind(AssertUnwindSafe(|| world.run())) {
         Ok(result) => result,
@@ -60,10 +61,10 @@ pub fn live(world: &mut World) -> Result<Report, Failure> {
     }
 }
 
-/// Lives through something; a panic of the core is a failure like any other.
+/// Runs a closure and converts a panic in the core into a failure.
 ///
 /// # Errors
-/// What was wrong, and when.
+/// What went wrong, and when.
 pub fn caught<T>(live: impl FnOnce() -> Result<T, Failure>) -> Result<T, Failure> {
     match catch_unwind(AssertUnwindSafe(live)) {
         Ok(result) => result,

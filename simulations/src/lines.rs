@@ -1,5 +1,5 @@
-//! Connections from clients (lines): delayed with jitter, held while a client is cut off, lost when the
-//! connection ends.
+//! Simulated client connections. Traffic is delayed with jitter, held while the client is cut off,
+//! and lost when the connection ends.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::luck::Stream;
 use crate::strike::bites::Place;
 use crate::world::{Action, World};
 
-/// A client's connection; its number is the server's session.
+/// A client's connection. Its number is the server's session ID.
 #[derive(Clone, Debug)]
 pub(crate) struct Line {
     pub(crate) person: usize,
@@ -32,25 +32,26 @@ pub(crate) struct Line {
 }
 
 impl World {
-    /// How long something takes between a client and a server.
+    /// The one-way delay between a client and a server.
     pub(crate) fn client_delay(&mut self, person: usize) -> u64 {
         let (least, jitter) = self.swarm.delay_micros;
         least + self.luck.of(Stream::Client(person)).below(jitter)
     }
 
-    /// Something is held up between a client and its server, if he is cut off.
+    /// Records that the faults that cut this client off have delayed something.
     fn bite_by_client_cut(&mut self, person: usize) {
         for cause in self.people[person].cut.clone() {
             self.bite_by(cause);
         }
     }
 
-    /// Whether a client's connection belongs to another server, as the connections of the original do for a clone.
+    /// Whether a client's connection belongs to another server, as the original's connections do
+    /// for a clone.
     pub(crate) fn is_of_another(&self, line: u64, server: usize) -> bool {
         self.lines.get(&line).is_some_and(|line| line.server != server)
     }
 
-    /// A client dials.
+    /// Handles a client's connection attempt.
     pub(crate) fn on_dial(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
         if self.is_many() && !self.people[person].dials.contains(&conn) {
             return; // given up
@@ -98,8 +99,8 @@ impl World {
         self.connected(person, Conn(conn));
     }
 
-    /// If nobody answers a handshake, it is sent again, as QUIC does: after one second, then after two more, and so on,
-    /// until the client gives up.
+    /// Retransmits an unanswered handshake as QUIC does: after one second, then after two more, and
+    /// so on, until the client gives up.
     fn dial_again(&mut self, person: usize, conn: u64, server: usize, sent: Time) {
         if self.is_many() && self.people[person].dials.contains(&conn) {
             let next = self.time + self.time.since(sent) + Duration::from_secs(1);
@@ -107,7 +108,7 @@ impl World {
         }
     }
 
-    /// Who answers at a server's address: it, or a copy of it that runs.
+    /// The server that answers at this address: the original, or a running copy.
     fn answers_at(&mut self, person: usize, server: usize) -> usize {
         let copy = (self.swarm.servers..self.servers.len())
             .find(|n| self.servers[*n].place == server && self.servers[*n].is_alive());
@@ -191,7 +192,7 @@ impl World {
         if up { self.told(person, conn, (**item).clone()) } else { Ok(()) }
     }
 
-    /// A server ends a session after what is queued.
+    /// Closes a session from the server's side, after its queued items.
     pub(crate) fn close_line(&mut self, id: u64) {
         let Some(line) = self.lines.get_mut(&id) else { return };
         line.up_at_server = false;
@@ -208,7 +209,8 @@ impl World {
         }
     }
 
-    /// A client dropped its connection: the server hears of it, or notices after the idle time.
+    /// Handles a client dropping its connection. The server is notified, or notices after the idle
+    /// timeout.
     pub(crate) fn client_hung_up(&mut self, id: u64) {
         let Some(line) = self.lines.get_mut(&id) else { return };
         line.up_at_client = false;
@@ -226,7 +228,7 @@ impl World {
         self.lines.remove(&id);
     }
 
-    /// A client is reached again: what was held arrives, in order.
+    /// Delivers everything that was held, in order, once a client is reachable again.
     pub(crate) fn release_lines(&mut self, person: usize) {
         let ids: Vec<u64> =
             self.lines.iter().filter(|(_, l)| l.person == person).map(|(id, _)| *id).collect();

@@ -1,10 +1,10 @@
-//! What must happen *soon*, checked ten times a second of the world. That everything converges in the end proves
-//! little, since repair by `Have` and `Want` hides a broken way for good.
+//! Liveness checks, run ten times per simulated second. Eventual convergence proves little, because
+//! repair by `Have` and `Want` would hide a broken push path forever.
 //!
-//! - *Fed*: if a log's server is within reach, and somebody can push the log to a server, as many links push it there
-//!   as that server wants.
-//! - *Spread*: while nothing is wrong, what one disk holds is soon on all disks.
-//! - *Reached*: a client that a server would take is attached soon (`reach.rs`).
+//! - *Fed*: if a log's origin is reachable and some peer can push the log to a server, as many
+//!   links push it as that server wants.
+//! - *Spread*: without faults, what one disk holds soon reaches all disks.
+//! - *Reached*: a client that some server would accept soon attaches (`reachability.rs`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,36 +17,37 @@ use crate::network::Way;
 use crate::reach::Reach;
 use crate::world::World;
 
-/// How long a log may have too few feeds while the links to choose from stay the same. A feed that fell silent is
-/// noticed after 2 s (or by the next pong, half a second), and once a second one link is asked to take its place.
+/// How long a log may have too few feeds while the candidate links stay the same. A silent feed is
+/// detected after 2 s (or by the next pong, half a second), and one replacement link is asked per
+/// second.
 const STARVED_MAX: Duration = Duration::from_millis(3500);
-/// This much longer for each feed after the first.
+/// The extra time allowed for each feed after the first.
 const NEXT_FEED: Duration = Duration::from_secs(1);
-/// How long an event may be on one disk and not on another while nothing is wrong: well below the 5 s
-/// after which a digest finds what everything else forgot.
+/// How long an event may take to reach every disk without faults. It is well below the 5 s after
+/// which a digest repairs whatever everything else missed.
 const SPREAD_MAX: Duration = Duration::from_secs(4);
 
-/// How long after a bad way is good again all that waited behind it has come.
+/// How long a link's backlog takes to clear after the link recovers.
 const CALM_AGAIN: Duration = Duration::from_secs(10);
-/// In larger worlds the checks would take longer than the world itself.
+/// In larger worlds, the checks would take longer than the simulation.
 const WATCHED_SERVERS_MAX: usize = 8;
 
-/// What is wrong, and since when.
+/// The conditions that are not met yet, and since when.
 #[derive(Debug, Default)]
 pub(crate) struct Watch {
-    /// Logs that too few links push to a server: since when, and the links that it has.
+    /// The logs that too few links push to a server, with the start time and the candidate links.
     starved: BTreeMap<(usize, Log), (Time, Vec<u64>)>,
-    /// What some disk held at that moment; nothing was wrong since.
+    /// The events that some disk held at that time. There have been no faults since.
     owed: Option<(Time, Vector)>,
-    /// What each client has had of its servers.
+    /// Each client's recent connectivity.
     pub(crate) reach: Vec<Reach>,
 }
 
 impl World {
-    /// Looks.
+    /// Runs the liveness checks.
     ///
     /// # Errors
-    /// What took too long.
+    /// A description of what took too long.
     pub(crate) fn watch_liveness(&mut self) -> Result<(), String> {
         if !self.is_watched() {
             return Ok(());
@@ -62,8 +63,8 @@ impl World {
         self.check_spread()
     }
 
-    /// Whether something delays everything though it looks well, or did so a little while ago: bad ways, slow servers,
-    /// disks that run twice.
+    /// Whether a non-obvious fault is delaying everything, or recently did: degraded links, slow
+    /// servers or duplicated disks.
     fn is_troubled(&self) -> bool {
         let ways = self.ways.values().map(Way::bad_until);
         let servers = self.servers.iter().map(|server| server.sluggish.1);
@@ -74,7 +75,7 @@ impl World {
             || until > Time::default() && self.time < until + CALM_AGAIN
     }
 
-    /// Whether the world is small enough to be checked all the time.
+    /// Whether the world is small enough for continuous checks.
     pub(crate) fn is_watched(&self) -> bool {
         self.servers.len() <= WATCHED_SERVERS_MAX
     }
@@ -83,7 +84,7 @@ impl World {
         self.servers[n].is_alive() && !self.servers[n].is_paused(self.time)
     }
 
-    /// The connections over which a server hears others that are awake, with who they are.
+    /// The connections on which a server receives from running peers, with those peers.
     fn heard(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
         self.cables.iter().filter_map(move |(id, cable)| {
             let [a, b] = cable.ends;
@@ -97,12 +98,12 @@ impl World {
         })
     }
 
-    /// Those of them that work both ways.
+    /// Those of them that work in both directions.
     fn working(&self, n: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
         self.heard(n).filter(move |(_, other)| !self.is_blocked(n, *other))
     }
 
-    /// All servers that are connected with a server, directly or over others.
+    /// All servers that are connected to this one, directly or indirectly.
     fn within_reach(&self, n: usize) -> BTreeSet<usize> {
         let (mut near, mut new) = (BTreeSet::from([n]), vec![n]);
         while let Some(n) = new.pop() {
@@ -119,7 +120,7 @@ impl World {
             let near = self.within_reach(n);
             for m in awake.iter().copied().filter(|m| *m != n && near.contains(m)) {
                 let log = Log::of(self.servers[m].origin);
-                // If a run has said nothing, nobody can push anything of it, and some do not know it.
+                // A run without events has nothing to push, and some servers don't know of it.
                 let knows = |(_, other): &&(u64, usize)| {
                     let replica = self.servers[*other].replica.as_ref();
                     replica.is_some_and(|replica| replica.durable().upto(log) > 0)
@@ -130,7 +131,7 @@ impl World {
                     let replica = self.servers[*other].replica.as_ref();
                     replica.is_some_and(|replica| replica.broadcast().pushes(LinkId(*id), log))
                 };
-                // A server that does not hear this one pushes on until it notices.
+                // A peer that doesn't hear this server keeps pushing until it notices.
                 let feeds = self.heard(n).filter(pushes).count();
                 if feeds >= wanted {
                     continue;

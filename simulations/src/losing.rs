@@ -1,5 +1,5 @@
-//! Something is only on one disk, and that disk loses it. A change of shared state that it had replaced must be there
-//! again, on that disk too. So must the lines behind a damaged one.
+//! Data that exists on only one disk is lost from it. A change of shared state that the lost one
+//! had superseded must reappear, on that disk too. So must the messages after a damaged one.
 
 use std::time::Duration;
 
@@ -18,10 +18,11 @@ use crate::luck::Stream;
 use crate::person::{Loses, room_name};
 use crate::world::{Action, Failure, World};
 
-/// Lives through it. Returns how many of the lost changes had been erased everywhere in the end.
+/// Loses the only copy of a register's winning change. Returns how many superseded changes were
+/// erased everywhere in the end.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     let mut world = World::with(Swarm::calm(3, 3), Rng::new(seed));
     world.gather()?;
@@ -45,7 +46,7 @@ pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     let here = move |world: &World| topic(&world.servers[alone].disk) == "third";
     world.expect(here, "a topic does not get to the disk of the server that took it")?;
     let winner = topic_key(&world.servers[alone].disk).event();
-    // Long enough for everything that is erased from time to time.
+    // Wait long enough for all periodic erasure.
     world.go_until(Duration::from_secs(4), |_| false)?;
 
     world.kill(alone);
@@ -69,11 +70,12 @@ pub fn the_only_winner_is_lost(seed: u64) -> Result<usize, Failure> {
     Ok(world.servers.iter().map(|server| erased(&server.disk)).min().unwrap_or(0))
 }
 
-/// Somebody talks to a server that no other one hears, and is gone. One of his lines is damaged there. Those behind it
-/// are on no other disk, and no log may keep them behind a hole: they are said again, once.
+/// A user sends to an isolated server and disappears. One of the messages is then damaged there.
+/// The later ones are on no other disk, and no log may hold them after a gap, so they must be
+/// reposted exactly once.
 ///
 /// # Errors
-/// A rule that was broken on the way.
+/// An invariant was violated.
 pub fn what_is_behind_damage_is_there_again(seed: u64) -> Result<(), Failure> {
     const LINES: usize = 6;
     const DAMAGED: usize = 2;
@@ -95,7 +97,7 @@ pub fn what_is_behind_damage_is_there_again(seed: u64) -> Result<(), Failure> {
         let here = move |world: &World| lines(&world.servers[alone].disk).len() == before + nth;
         world.expect(here, "a line does not get to the disk of the server that took it")?;
     }
-    // He would say them again himself.
+    // Otherwise the client would resend them itself.
     world.person_dies(p, Loses::All);
     world.kill(alone);
     let mut said = lines(&world.servers[alone].disk);
@@ -115,7 +117,7 @@ pub fn what_is_behind_damage_is_there_again(seed: u64) -> Result<(), Failure> {
     world.final_checks().map_err(|what| world.failure(what))
 }
 
-/// The messages of the first room, and where they are.
+/// The messages of the first room, with their event IDs.
 fn lines(disk: &Disk) -> Vec<(Mid, EventId)> {
     let lines = disk.timeline(RoomId::public(&room_name(0)));
     lines.iter().map(|entry| (entry.event.mid, entry.event.id(entry.log))).collect()
@@ -141,7 +143,7 @@ fn erased(disk: &Disk) -> usize {
 }
 
 impl World {
-    /// Ends a server's connections to others and prevents new ones. What was under way is lost.
+    /// Closes a server's connections to its peers and blocks new ones. Data in flight is lost.
     fn set_apart(&mut self, alone: usize) {
         let cables: Vec<(u64, [usize; 2])> =
             self.cables.iter().map(|(id, cable)| (*id, cable.ends)).collect();

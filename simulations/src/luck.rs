@@ -1,24 +1,24 @@
-//! All randomness of a world, with a stream of its own for each thing that needs some. If something is taken out of a
-//! schedule, the rest goes on as it did, as far as it can.
+//! A world's randomness, with a separate stream for each consumer. Removing an entry from a
+//! schedule then changes the rest as little as possible.
 
 use chatty_core::rng::Rng;
 
-/// Whose luck.
+/// Identifies a random stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Stream {
-    /// A way from one server to another.
+    /// The route from one server to another.
     Way(usize, usize),
-    /// A server's loop, identity and end.
+    /// A server's event loop, identity and shutdown.
     Server(usize),
     /// A server's disk.
     Disk(usize),
-    /// A client, and its connections.
+    /// A client and its connections.
     Client(usize),
-    /// The strike that is under way.
+    /// The fault that is being injected.
     Strike,
 }
 
-/// More than any run has servers with their copies, or clients.
+/// An upper bound on a run's servers, including copies, and on its clients.
 pub(crate) const NAMES_MAX: usize = 32;
 
 impl Stream {
@@ -34,16 +34,16 @@ impl Stream {
     }
 }
 
-/// Where randomness comes from.
+/// The source of all random numbers.
 pub(crate) enum Luck {
-    /// One stream for all, as the first edition had it.
+    /// One stream for everything, as in the simulator's first version.
     One(Rng),
-    /// One each.
+    /// One generator per stream.
     Many(Vec<Rng>),
 }
 
 impl Luck {
-    /// A stream each, all from one seed.
+    /// Derives a generator for each stream from one seed.
     pub(crate) fn many(seed: u64) -> Self {
         let mut seeds = Rng::new(seed);
         Self::Many((0..=Stream::Strike.place()).map(|_| Rng::new(seeds.bits())).collect())
@@ -56,7 +56,7 @@ impl Luck {
         }
     }
 
-    /// A strike brings its own luck.
+    /// Reseeds the injection stream, because each injection has its own seed.
     pub(crate) fn begin_strike(&mut self, luck: u64) {
         if let Self::Many(all) = self {
             all[Stream::Strike.place()] = Rng::new(luck);

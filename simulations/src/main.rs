@@ -1,4 +1,4 @@
-//! `chatty-simulations`: many seeds, one line when all is well.
+//! `chatty-simulations`: the command line for all simulations.
 
 use std::process::ExitCode;
 use std::time::Duration;

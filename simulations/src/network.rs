@@ -1,5 +1,6 @@
-//! Connections between servers (cables): ordered by class, delayed with jitter, held while a way is
-//! blocked (a transport sends again), lost when the connection ends. Those of clients are in `lines.rs`.
+//! Simulated links between servers. Frames are ordered within a class, delayed with jitter, held
+//! while a route is blocked (the transport retransmits), and lost when the connection ends. Client
+//! connections are in `client_connections.rs`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -15,39 +16,39 @@ use crate::luck::Stream;
 use crate::strike::bites::{Cause, Place};
 use crate::world::{Action, World};
 
-/// What is bad about a way between two servers, and until when.
+/// The faults on the route from one server to another, and when they end.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Way {
-    /// Packets are lost: how many, and until when.
+    /// Packet loss: its strength and end.
     pub(crate) loss: (u8, Time),
-    /// Frames take longer: how much, and until when.
+    /// Added latency: its strength and end.
     pub(crate) slow: (u8, Time),
-    /// Few bytes get through: how few, and until when.
+    /// Reduced bandwidth: its strength and end.
     pub(crate) narrow: (u8, Time),
-    /// When the last byte of a narrow way leaves.
+    /// When the last queued byte leaves a bandwidth-limited route.
     busy_until: Time,
 }
 
 impl Way {
-    /// Until when it is bad, or what waited for it is under way.
+    /// When the faults have ended and the backlog has been sent.
     pub(crate) fn bad_until(&self) -> Time {
         self.loss.1.max(self.slow.1).max(self.narrow.1).max(self.busy_until)
     }
 }
 
-/// After how long a lost packet is sent again, doubling: two round trips of a slow network.
+/// The initial retransmission timeout, which then doubles. It is two round trips of a slow network.
 const RESEND_MICROS: u64 = 25_000;
 
-/// What goes from one server to another.
+/// What one server sends to another.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Said {
     /// A frame that all versions know.
     Frame(Arc<Frame>),
-    /// A frame of a kind that only a newer version knows, and the strike that sent it.
+    /// A frame of a kind that only a newer version knows, and the injection that sent it.
     Unknown(u8, Arc<[u8]>, usize),
 }
 
-/// What waits: its class, its cost, and when it left.
+/// A held frame with its class, cost and send time.
 type Held = (Class, Said, usize, Time);
 
 /// A connection between two servers.
@@ -56,7 +57,7 @@ pub(crate) struct Cable {
     pub(crate) ends: [usize; 2],
     pub(crate) runs: [u64; 2],
     pub(crate) up: [bool; 2],
-    /// Whether an end has come up yet: what arrives before waits for it.
+    /// Whether each end has come up yet. Frames that arrive earlier are held.
     came: [bool; 2],
     /// When the last frame of each class arrives at each end.
     last: [[Time; 4]; 2],
@@ -64,14 +65,14 @@ pub(crate) struct Cable {
 }
 
 impl World {
-    /// How long something takes from one server to another.
+    /// The one-way delay from one server to another.
     fn delay(&mut self, from: usize, to: usize) -> u64 {
         let (least, jitter) = self.swarm.delay_micros;
         let times = self.times.get(&(from, to)).copied().unwrap_or(1);
         times * (least + self.luck.of(Stream::Way(from, to)).below(jitter))
     }
 
-    /// How much longer a frame takes on a bad way.
+    /// The extra delay of a frame on a degraded route.
     fn trouble(&mut self, from: usize, to: usize, cost: usize) -> u64 {
         let now = self.time;
         let Some(way) = self.ways.get_mut(&(from, to)) else { return 0 };
@@ -79,7 +80,7 @@ impl World {
         let mut micros = 0;
         let [mut lost, mut slow, mut narrow] = [false; 3];
         if way.loss.1 > now {
-            // Up to 60 of 100 are lost.
+            // Up to 60% of packets are lost.
             let mut resend = RESEND_MICROS;
             while rng.below(100) < u64::from(way.loss.0) * 6 / 10 && micros < 3_000_000 {
                 micros += resend;
@@ -93,7 +94,7 @@ impl World {
             slow = true;
         }
         if way.narrow.1 > now {
-            // From 200 bytes a millisecond down to two.
+            // From 200 bytes per millisecond down to two.
             let rate = 202 - 2 * u64::from(way.narrow.0.min(100));
             let bytes = cost.max(40) as u64;
             let from = way.busy_until.max(now);
@@ -112,7 +113,7 @@ impl World {
         self.blocked.contains_key(&(from, to))
     }
 
-    /// Something is held back on a way that is blocked.
+    /// Records that the faults that block this route have delayed something.
     fn bite_by_cut(&mut self, from: usize, to: usize) {
         for cause in self.blocked.get(&(from, to)).cloned().unwrap_or_default() {
             self.bite_by(cause);
@@ -123,12 +124,12 @@ impl World {
         usize::from(cable.ends[1] == server)
     }
 
-    /// A connection of a server. A clone works through what was in its inbox, but has no connection of the original.
+    /// One of a server's links. A clone processes its inbox but has none of the original's links.
     fn cable_of(&mut self, id: u64, server: usize) -> Option<&mut Cable> {
         self.cables.get_mut(&id).filter(|cable| cable.ends.contains(&server))
     }
 
-    /// Servers without a connection make one, if they can reach each other.
+    /// Connects the servers that have no link and can reach each other.
     pub(crate) fn redial(&mut self) {
         self.later(100_000, Action::Redial);
         for a in 0..self.servers.len() {
@@ -170,7 +171,7 @@ impl World {
         }
     }
 
-    /// The connection of a server to another run that uses the same disk as that one.
+    /// A server's link to another run that uses the same disk as `newcomer`.
     fn rival(&self, at: usize, newcomer: usize, but: u64) -> Option<(u64, usize)> {
         if self.servers.len() == self.swarm.servers {
             return None; // nothing was ever copied
@@ -187,12 +188,13 @@ impl World {
         })
     }
 
-    /// Whether a server takes a connection of another one though a run of the same disk may be linked: only if that one
-    /// does not answer. (The driver asks it with a ping.)
+    /// Whether a server accepts a link from `newcomer`. If a run of the same disk is linked, it
+    /// does so only if that run doesn't answer the driver's ping.
     fn wins(&mut self, at: usize, newcomer: usize) -> bool {
         let Some((id, other)) = self.rival(at, newcomer, 0) else { return true };
         if self.is_one_run(other, newcomer) {
-            // The side that dials has no link: if it is the same run, the newer connection becomes the link at once.
+            // The dialling side has no link. If it is the same run, the newer connection replaces
+            // the link immediately.
             let replaced = self.luck.of(Stream::Way(at, newcomer)).one_in(4);
             if replaced {
                 self.replace_link(id, at);
@@ -213,12 +215,12 @@ impl World {
         !answers
     }
 
-    /// Whether two machines are one run of one server.
+    /// Whether two machines are the same run of one server.
     fn is_one_run(&self, a: usize, b: usize) -> bool {
         self.servers[a].origin == self.servers[b].origin
     }
 
-    /// One end replaces its link by another one.
+    /// Drops a link that one end is replacing.
     fn replace_link(&mut self, id: u64, at: usize) {
         self.tell_link(id, at, Input::LinkDown(LinkId(id)));
         self.hang_up(id, at);
@@ -266,7 +268,8 @@ impl World {
         if let Some((rival, _)) = rival.filter(|(_, rival)| self.is_one_run(*rival, other)) {
             self.replace_link(rival, to);
         } else if rival.is_some() {
-            // Both runs of one disk connected at once: the first one answers, so this one is refused.
+            // Two runs of one disk connected at once. The first one answers, so this one is
+            // refused.
             return self.hang_up(id, to);
         }
         let Some(cable) = self.cables.get_mut(&id) else { return };
@@ -286,7 +289,7 @@ impl World {
         }
     }
 
-    /// Tells a server something of a link, if that end is up in its present run.
+    /// Delivers a link's input to a server, if that end is up in its current run.
     pub(crate) fn tell_link(&mut self, id: u64, to: usize, input: Input) {
         let Some(cable) = self.cables.get_mut(&id) else { return };
         let side = Self::side(cable, to);
@@ -303,7 +306,7 @@ impl World {
         self.tell_link(id, to, Input::LinkDown(LinkId(id)));
     }
 
-    /// A server closed its end. The other one learns of it, if the message gets through.
+    /// Closes a server's end of a link. The peer is notified if the route isn't blocked.
     pub(crate) fn hang_up(&mut self, id: u64, server: usize) {
         let Some(cable) = self.cable_of(id, server) else { return };
         let side = Self::side(cable, server);
@@ -373,7 +376,7 @@ impl World {
         }
     }
 
-    /// The queue of a slow link is dropped by its owner.
+    /// Drops a slow link's send queue at its owner's request.
     pub(crate) fn drop_queue(&mut self, id: u64, from: usize, class: Class) {
         if let Some(cable) = self.cable_of(id, from) {
             let side = Self::side(cable, from);
@@ -386,7 +389,7 @@ impl World {
         self.note_ways();
     }
 
-    /// A way is free again: what was held arrives, in order.
+    /// Removes one cause of a blocked route. If it was the last, the held frames arrive in order.
     pub(crate) fn unblock(&mut self, from: usize, to: usize, cause: Cause) {
         if let Some(causes) = self.blocked.get_mut(&(from, to)) {
             take_out(causes, cause);
@@ -406,7 +409,7 @@ impl World {
         }
     }
 
-    /// What was held arrives now, in order.
+    /// Delivers the held frames now, in order.
     fn release_frames(&mut self, id: u64, to: usize) {
         let Some(cable) = self.cables.get_mut(&id) else { return };
         let side = Self::side(cable, to);
@@ -416,7 +419,7 @@ impl World {
     }
 }
 
-/// Takes one of them out.
+/// Removes one occurrence of a cause.
 pub(crate) fn take_out(causes: &mut Vec<Cause>, cause: Cause) {
     if let Some(at) = causes.iter().position(|other| *other == cause) {
         causes.remove(at);

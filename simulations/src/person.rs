@@ -1,9 +1,9 @@
-//! A person with a client: the real client state machine, what its program says (`acts.rs`) and is told
-//! (`told.rs`), and the promises that a program relies on (`promises.rs`).
+//! A simulated user: the real client state machine, what its program sends (`actions.rs`) and
+//! receives (`events.rs`), and the guarantees that a program relies on (`guarantees.rs`).
 //!
-//! In a world of the present edition it also has a face: the real view ([`chatty_view::View`]) owns the client, its
-//! program asks things beside it, and `habits.rs` says what the person does with it. `screens.rs` compares what it
-//! shows with what it was told.
+//! In the current edition, the user also has a front end. The real [`chatty_view::View`] owns the
+//! client, the program makes requests alongside it, and `ui_actions.rs` simulates the user's
+//! interaction. `snapshot_checks.rs` compares what the view shows with what it received.
 
 mod acts;
 mod drive;
@@ -33,18 +33,19 @@ use crate::world::Edition;
 use face::Face;
 use habits::Habits;
 
-/// The room where people only talk: everybody in it hears everything.
+/// The name of a room where users only chat, so every member receives everything.
 pub(crate) fn room_name(n: usize) -> String {
     format!("room{n}")
 }
 
-/// The room where people come and go, kick and rename; its shared state must agree in the end.
+/// The room where users join, leave, kick and rename. Its shared state must converge.
 pub(crate) const BUSY_ROOM: &str = "square";
 
-/// In one of this many worlds with more than two clients, the last one is another device of the first.
+/// In one of this many worlds with more than two clients, the last client is a second device of the
+/// first.
 const TWO_DEVICES_ONE_IN: u64 = 3;
 
-/// A message said.
+/// A message that the user sent.
 #[derive(Clone, Debug)]
 struct Said {
     text: String,
@@ -54,58 +55,58 @@ struct Said {
     room: Option<RoomId>,
     level: Option<Level>,
     refused: Option<String>,
-    /// Whether its sender was out of the room when he said it again.
+    /// Whether its sender had been kicked when they resent it.
     put_out: bool,
-    /// What is known of it since its client died.
+    /// What is known about it since its client crashed.
     left: Left,
     words: Words,
 }
 
-/// Who says the words of a message.
+/// Whether a message's text is unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Words {
-    /// Nobody else says the same.
+    /// No other message has this text.
     Own,
-    /// Another device of the account says the same.
+    /// Another device of the account sends the same text.
     Both,
 }
 
-/// What is known of a message whose client died.
+/// What is known about a message whose client crashed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Left {
-    /// Its client lives.
+    /// The client has not crashed.
     Lives,
-    /// It was settled before.
+    /// Its outcome was final before the crash.
     Settled,
-    /// It may have happened.
+    /// It may have been posted.
     Perhaps,
-    /// It was not written down, and so it cannot have left.
+    /// It was not in the journal, so it cannot have been sent.
     Never,
 }
 
-/// What a client that dies loses.
+/// What a crashing client loses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Loses {
-    /// It comes back with what it had written down.
+    /// Only its memory. It restarts from its journal.
     Memory,
-    /// Nothing is left of it.
+    /// Everything.
     All,
 }
 
-/// A person.
+/// A simulated user and their client.
 pub(crate) struct Person {
     n: usize,
     edition: Edition,
     face: Face,
     habits: Habits,
-    /// Whose account it shares, until it has one.
+    /// The user whose account this device will share, until it has the token.
     device_of: Option<usize>,
     config: Config,
     rng: Rng,
     timer_at: Option<Time>,
-    /// Dials that nobody has answered yet, and that it has not given up.
+    /// The dials that are neither answered nor abandoned.
     pub(crate) dials: BTreeSet<u64>,
-    /// How many faults keep it from its server.
+    /// The faults that cut the client off from its server.
     pub(crate) cut: Vec<Cause>,
     rooms: BTreeSet<String>,
     opened: BTreeSet<String>,
@@ -116,26 +117,26 @@ pub(crate) struct Person {
     said: BTreeMap<Ticket, Said>,
     /// Which message each request sent.
     sends: BTreeMap<RequestId, Mid>,
-    /// What its earlier lives said.
+    /// The messages sent before earlier crashes.
     past: Vec<Said>,
-    /// Lines told, by identity.
+    /// The received messages, by identity.
     told: BTreeMap<RoomId, BTreeMap<Identity, Key>>,
     kicked: u64,
-    /// How many times it died.
+    /// How many times the client has crashed.
     lives: u64,
     running: bool,
-    /// What it has written down, and what it is writing.
+    /// The persisted journal, and the batches being written.
     journal: Option<Journal>,
     writing: Vec<(u64, Vec<Note>)>,
-    /// How long it needs for an item, and until when that lasts.
+    /// How long the client takes per item, and until when.
     pub(crate) slow: (u64, Time),
-    /// The strike that takes its next answer away.
+    /// The injection that will drop its next acknowledgement.
     pub(crate) loses_answer: Option<usize>,
-    /// What it did and heard since it was last asked.
+    /// Its operations since they were last collected for the history.
     pub(crate) dids: Vec<Did>,
-    /// Its number in the history.
+    /// Its session index in the history.
     pub(crate) session: usize,
-    /// At which servers it was.
+    /// The servers that it was attached to.
     pub(crate) journey: Journey,
 }
 
@@ -169,7 +170,8 @@ impl Person {
             n,
             edition,
             face: Face::new(edition, config.clone(), seed, landing(&rooms), Vec::new()),
-            // From a copy: all other draws must stay as they were before there were faces.
+            // Use a copy of the generator, so that all other values stay as they were before front
+            // ends were added.
             habits: Habits::new(own.clone().bits()),
             device_of: is_second.then_some(0),
             journal: config.journal.clone(),
@@ -204,17 +206,17 @@ impl Person {
         self.running
     }
 
-    /// A connection's number in the world: different from those of all earlier lives.
+    /// A connection's ID in the world, which is unique across restarts.
     const fn world_conn(&self, conn: Conn) -> Conn {
         Conn(self.lives << 32 | conn.0)
     }
 
-    /// A connection's number for the present client, if it belongs to that.
+    /// The client's own ID for a connection, if it belongs to the current process.
     fn own_conn(&self, conn: u64) -> Option<Conn> {
         (self.running && conn >> 32 == self.lives).then_some(Conn(conn & 0xffff_ffff))
     }
 
-    /// The client machine.
+    /// The client state machine.
     pub(crate) fn client(&self) -> &Client {
         self.face.client()
     }
@@ -223,7 +225,7 @@ impl Person {
         self.client().account()
     }
 
-    /// How often it looked at its face, and how much it said by hand.
+    /// How often the user looked at the front end, and how many messages they typed.
     pub(crate) const fn used_face(&self) -> (u64, u64) {
         (self.habits.looks, self.habits.said)
     }
@@ -232,7 +234,7 @@ impl Person {
         !self.cut.is_empty()
     }
 
-    /// Begins anew with what was kept.
+    /// Restarts the front end with its saved state.
     fn show_face(&mut self, seed: u64) {
         let (client, kept) = (self.config.clone(), self.habits.kept());
         self.face = Face::new(self.edition, client, seed, landing(&self.rooms), kept);
@@ -248,7 +250,7 @@ impl Person {
         all.filter(|said| said.refused.is_none()).count() as u64
     }
 
-    /// Whether everything it said is safe.
+    /// Whether all its messages are replicated.
     pub(crate) fn is_settled(&self) -> bool {
         self.running && self.client().outstanding().1 == 0 && self.client().server().is_some()
     }
@@ -258,7 +260,7 @@ impl Person {
         Ticket(self.last_ticket)
     }
 
-    /// Remembers what it says. This comes before anything that follows from it.
+    /// Records a message. Call this before anything that the message causes.
     fn says(&mut self, ticket: Ticket, text: String, room: Option<RoomId>, words: Words) {
         if let Some(room) = room {
             self.dids.push(Did::Sent { ticket: ticket.0, room });
@@ -279,7 +281,7 @@ impl Person {
     }
 }
 
-/// The room for somebody who is in none.
+/// The room for a user who is in none.
 fn landing(rooms: &BTreeSet<String>) -> String {
     rooms.first().cloned().unwrap_or_else(|| room_name(0))
 }

@@ -1,9 +1,10 @@
-//! A client that runs and is not cut off is attached soon, if a server would take it.
+//! Checks that a running client that is not cut off attaches soon, if any server would accept it.
 //!
-//! How soon follows from the client's own rules. It may think that its server is alive for as long as a server may be
-//! silent. A server that failed it, or was silent when it was dialled, is tried again after a back-off (or the dial
-//! under way is sent again, which takes less). By then each other server may have its turn first, a second if it is
-//! silent. And the one that takes the client may need the longest time that is allowed for an attach.
+//! The deadline follows from the client's own timing. It may consider its server alive for the
+//! whole silence timeout. A server that failed it, or didn't answer a dial, is retried after a
+//! backoff (or the pending dial is retransmitted, which is sooner). Every other server may be tried
+//! first, for a second if it is silent. And the server that accepts the client may take the whole
+//! attach timeout.
 
 use std::time::Duration;
 
@@ -14,23 +15,23 @@ use chatty_core::time::Time;
 use crate::server::slot_of;
 use crate::world::World;
 
-/// For the ways, and for the time between two checks.
+/// An allowance for network delay and the interval between checks.
 const SLACK: Duration = Duration::from_millis(500);
 
-/// When a client had servers.
+/// When a client last had a server.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reach {
-    /// When it was last attached to a living server, or could not be attached at all.
+    /// When it was last attached to a live server, or was unable to attach at all.
     served: Time,
-    /// When each server last had it, or was last not ready to take it.
+    /// For each server, when it last had the client or was last unable to accept it.
     free: Vec<Time>,
 }
 
 impl World {
-    /// Looks.
+    /// Runs the reachability check.
     ///
     /// # Errors
-    /// Who has been without a server for too long.
+    /// A description of the client that has been without a server for too long.
     pub(crate) fn watch_reach(&mut self) -> Result<(), String> {
         let now = self.time;
         let takes: Vec<bool> = (0..self.swarm.servers).map(|n| self.takes_clients(n)).collect();
@@ -66,11 +67,11 @@ impl World {
         Ok(())
     }
 
-    /// Whether somebody who dials a server is attached.
+    /// Whether a client that dials this server gets attached.
     fn takes_clients(&self, n: usize) -> bool {
         let server = &self.servers[n];
         let ready = server.replica.as_ref().is_some_and(|r| r.state() == ServerState::Ready);
-        // At the address of a server that was copied, the copy may answer.
+        // A copy of a server may answer at its address.
         let copied = self.servers[self.swarm.servers..].iter().any(|copy| !copy.is_over());
         ready
             && server.is_alive()
@@ -83,22 +84,22 @@ impl World {
     }
 }
 
-/// By when a client must be attached: it was last served at one moment, and one of this many servers would have taken
-/// it from another moment on.
+/// When a client must be attached, given when it was last served and since when one of `servers`
+/// servers would have accepted it.
 fn due(served: Time, free: Time, servers: usize) -> Time {
     let timing = Timing::default();
     let has_turn = (served + timing.silence).max(free + timing.backoff_max);
     has_turn + turns(&timing, servers) + SLACK
 }
 
-/// How long it takes at most until that one of all servers has had its turn and taken the client.
+/// The longest time until the client has tried the other servers and attached to the available one.
 fn turns(timing: &Timing, servers: usize) -> Duration {
     let others = u32::try_from(servers).unwrap_or(u32::MAX).saturating_sub(1);
     timing.beside * others + timing.attach
 }
 
-/// How long a client may be without a server if there are this many and one would take it, whatever happened to them
-/// before.
+/// The longest that a client may be without a server if one of `servers` would accept it, whatever
+/// happened before.
 pub fn longest(servers: usize) -> Duration {
     let timing = Timing::default();
     timing.silence + timing.backoff_max + turns(&timing, servers)

@@ -1,6 +1,6 @@
-//! What clients of a run did and heard, written down as a history for the checker.
+//! Records what a run's clients did and received as a history for the checker.
 //!
-//! Messages to one person are left out: nobody else is shown them, and `person.rs` checks them.
+//! Direct messages are omitted. Nobody else receives them, and `user.rs` checks them.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -26,7 +26,7 @@ fn shown(event: &Event, key: Key) -> Option<Shown> {
     Some(Shown { account, mid, key, body: hash.finish() })
 }
 
-/// A line that was shown.
+/// The operation for a received timeline entry.
 pub(crate) fn line(line: &Line, late: bool) -> Option<Did> {
     let (room, key) = (line.event.room, line.key());
     match line.event.body() {
@@ -37,27 +37,27 @@ pub(crate) fn line(line: &Line, late: bool) -> Option<Did> {
     }
 }
 
-/// A page that was read.
+/// The operation for a page that was read.
 pub(crate) fn page(room: RoomId, asked: Time, page: &Page) -> Did {
     let lines = page.lines.iter().filter_map(|line| shown(&line.event, line.key())).collect();
     Did::Read { room, asked, before: None, lines, more: page.more, complete: page.complete }
 }
 
-/// A server that answers.
+/// The operation for an attach.
 pub(crate) fn attached(attached: &Attached) -> Did {
     let server = (0..).take(64).find(|n| slot_of(*n) == attached.server).unwrap_or(usize::MAX);
     let stale = attached.stale.iter().map(|(origin, _)| *origin).collect();
     Did::Attached { account: attached.account, server, stale }
 }
 
-/// A message reached a level.
+/// The operation for a message that reached a durability level.
 pub(crate) fn answered(state: &MessageState) -> Did {
     let server = (0..).take(64).find(|n| slot_of(*n) == state.server).unwrap_or(usize::MAX);
     let (ticket, mid, key, level) = (state.ticket.0, state.mid, state.key, state.level);
     Did::Answered { ticket, mid, key, level, server }
 }
 
-/// A message was not carried out, or perhaps was.
+/// The operation for a message that failed, definitely or not.
 pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> Did {
     let (ticket, why) = (ticket.0, failure.to_string());
     match failure {
@@ -67,13 +67,13 @@ pub(crate) fn failed(ticket: Ticket, failure: &Failure) -> Did {
 }
 
 impl World {
-    /// The rooms that everybody may be in.
+    /// The public rooms.
     fn public_rooms(&self) -> impl Iterator<Item = (RoomId, String)> + use<> {
         let names = (0..self.swarm.rooms).map(room_name).chain([BUSY_ROOM.to_string()]);
         names.map(|name| (RoomId::public(&name), name))
     }
 
-    /// The history of a world that begins.
+    /// The empty history of a new world.
     pub(crate) fn new_history(&self) -> History {
         History {
             servers: self.servers.iter().map(|server| server.slot.to_string()).collect(),
@@ -88,11 +88,12 @@ impl World {
         self.history.ops.push(Op { at: self.time, what });
     }
 
-    /// Writes down what a client did and heard.
+    /// Moves a client's pending operations into the history.
     pub(crate) fn note_dids(&mut self, p: usize) {
         let session = self.people[p].session;
         for mut did in std::mem::take(&mut self.people[p].dids) {
-            // Somebody who has seen one run of a cloned machine cannot know that it lacks what the other one made.
+            // A client that has seen one run of a cloned machine cannot know that it lacks the
+            // other's events.
             if let Did::Attached { server, stale, .. } = &mut did {
                 stale.extend(self.unseen_forks(*server).iter().map(|log| log.origin));
             }
@@ -101,7 +102,7 @@ impl World {
         }
     }
 
-    /// A client that begins again is another session.
+    /// Starts a new session for a restarted client.
     pub(crate) fn new_session(&mut self, p: usize) -> usize {
         let name = format!("person{p}, life {}", self.history.sessions.len());
         self.history.sessions.push(name);
@@ -127,7 +128,7 @@ impl World {
         self.note_op(What::DiskLost(n));
     }
 
-    /// Which servers reach each other, over others too; one direction is enough to be counted.
+    /// Records which servers can reach each other, directly or indirectly. One direction is enough.
     pub(crate) fn note_ways(&mut self) {
         let all = self.swarm.servers;
         let mut side: Vec<usize> = (0..all).collect();
@@ -153,7 +154,7 @@ impl World {
         }
     }
 
-    /// Holds the history against the promises; `Err` tells the first one that was broken.
+    /// Checks the history against the guarantees. `Err` is the first violation.
     pub(crate) fn check_history(&mut self) -> Result<(), world::Failure> {
         let rooms: Vec<(RoomId, String)> = self.public_rooms().collect();
         for n in 0..self.swarm.servers {
@@ -163,8 +164,8 @@ impl World {
                 self.note_op(What::Final(n, *room, lines.collect()));
             }
         }
-        // A floor hides at once what is below it. If its disk is lost before others have it, the next floor may be
-        // lower, and what was hidden is shown again.
+        // A retention cutoff hides older messages immediately. If its disk is lost before it
+        // replicates, the next cutoff may be lower, and the hidden messages reappear.
         let highest = |room| self.servers.iter().map(|server| server.highest_floor_ms(room)).max();
         let floors = rooms.iter().map(|(room, _)| (*room, highest(*room).unwrap_or_default()));
         let floors = floors.collect();
@@ -172,7 +173,8 @@ impl World {
         let twins = self.of_twins();
         if !twins.is_empty() {
             self.history.forget(|room, mid| twins.get(&(*room, mid)) != Some(&Kept::Wiped));
-            // Somebody who heard one of the two runs believes that he has heard what the other one said, too.
+            // A client that heard one of the two runs believes that it has the other's messages
+            // too.
             self.history.unshown = twins.into_keys().collect();
         }
         self.history.twice = self.cloned().collect();

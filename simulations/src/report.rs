@@ -1,4 +1,4 @@
-//! The result of a run: a rule that was broken, or what happened.
+//! The result of a run: a failure, or its statistics.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,17 +9,18 @@ use crate::faults::Counts;
 use crate::history::Rule;
 use crate::scenes::Scene;
 
-/// A run that broke a rule.
+/// A run that violated an invariant.
 #[derive(Clone, Debug)]
 pub struct Failure {
-    /// What was wrong.
+    /// What went wrong.
     pub what: String,
-    /// When, in the world.
+    /// The simulated time.
     pub at: Time,
 }
 
 impl Failure {
-    /// The kind of failure: what was wrong, without names and numbers. Two runs that fail for one reason have the same.
+    /// The kind of failure: its description without names and numbers. It is the same for two runs
+    /// that fail for the same reason.
     pub fn kind(&self) -> String {
         let mut kind = String::new();
         let mut quoted = false;
@@ -40,30 +41,30 @@ impl Failure {
     }
 }
 
-/// What a run that kept all rules did.
+/// The statistics of a successful run.
 #[derive(Clone, Debug, Default)]
 pub struct Report {
-    /// Things that happened.
+    /// The number of simulation steps.
     pub steps: u64,
-    /// A hash over all of them, in order.
+    /// A hash of all steps, in order.
     pub trace: u64,
-    /// Faults that changed something.
+    /// Faults that had an effect.
     pub faults: Counts,
-    /// Faults that began, and changed nothing before they ended.
+    /// Faults that were injected but had no effect before they ended.
     pub idle: Counts,
-    /// Faults that were drawn and never found anybody to strike.
+    /// Faults that were scheduled but never found a target.
     pub missed: Counts,
-    /// Messages said and replicated.
+    /// Messages sent and replicated.
     pub messages: u64,
-    /// Operations of the history that was checked.
+    /// The number of operations in the checked history.
     pub operations: u64,
-    /// How often each rule of the history had something to judge.
+    /// How often each history rule was exercised.
     pub judged: BTreeMap<Rule, u64>,
-    /// How often people looked at their faces.
+    /// How often users looked at their front ends.
     pub looks: u64,
-    /// How many messages people typed into a face.
+    /// How many messages users typed into a front end.
     pub typed: u64,
-    /// Which scenes were played to their end, and how often.
+    /// How often each scenario ran to completion.
     pub played: BTreeMap<Scene, u64>,
     /// How long the healed world took to converge.
     pub settled: Duration,

@@ -1,8 +1,8 @@
-//! Bits that flip on a virtual disk: what is there is not what was written, and nobody notices.
+//! Silent bit flips on a simulated disk.
 //!
-//! The database has a checksum over all that it reads, so any other read of a flipped event fails. Only a scrub is
-//! shown it as it is now: the bits may have flipped before the checksum was made, and then nothing but the chain
-//! reveals it.
+//! The database checksums everything that it reads, so an ordinary read of a corrupted event fails.
+//! Only a scrub gets the corrupted data: the bits may have flipped before the checksum was
+//! computed, and then only the hash chain reveals it.
 
 use std::collections::BTreeSet;
 
@@ -14,31 +14,31 @@ use chatty_core::store::{Batch, Committed, Entry, Query, Rows, View, answer, pla
 
 use crate::disk::Disk;
 
-/// Most events that flip at once.
+/// The maximum number of events corrupted at once.
 const FLIPS_MAX: u64 = 3;
 
-/// Which events of a disk are not what was written.
+/// The corrupted events of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Rot(BTreeSet<EventId>);
 
 impl Rot {
-    /// Whether all is as it was written.
+    /// Whether nothing is corrupted.
     pub(crate) fn is_none(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether all that flipped in the other has flipped here.
+    /// Whether everything that is corrupted in `other` is corrupted here too.
     pub(crate) fn holds(&self, other: &Self) -> bool {
         self.0.is_superset(&other.0)
     }
 
-    /// How many events of a log come before the first that flipped.
+    /// The number of events in a log before the first corrupted one.
     pub(crate) fn sound(&self, log: Log) -> usize {
         let first = self.0.range(EventId { log, seq: 0 }..).next().filter(|id| id.log == log);
         first.map_or(usize::MAX, |id| usize::try_from(id.seq - 1).unwrap_or(usize::MAX))
     }
 
-    /// What is read of these events.
+    /// The result of reading these events.
     fn read(&self, mut entries: Vec<Entry>, reads: Reads) -> Result<Vec<Entry>, String> {
         let has = |entry: &&mut Entry| self.0.contains(&entry.event.id(entry.log));
         for entry in entries.iter_mut().filter(has) {
@@ -55,7 +55,7 @@ impl Rot {
 }
 
 impl Disk {
-    /// Bits of some events flip; false if there are none.
+    /// Corrupts some events. Returns `false` if the disk has none.
     pub(crate) fn flip(&mut self, rng: &mut Rng) -> bool {
         let ids = |(log, held): (&Log, &Vec<Entry>)| {
             let log = *log;
@@ -71,10 +71,10 @@ impl Disk {
         true
     }
 
-    /// Answers a query, as a database does.
+    /// Answers a query as the database would.
     ///
     /// # Errors
-    /// It finds that something is not what was written.
+    /// The query read corrupted data.
     pub(crate) fn try_read(&self, query: &Query) -> Result<Rows, String> {
         if self.rot.is_none() {
             return Ok(self.read(query));
@@ -83,10 +83,10 @@ impl Disk {
         answer(&self.rotten(if scrubs { Reads::Flipped } else { Reads::Sound }), query)
     }
 
-    /// Writes a batch, synced.
+    /// Writes and syncs a batch.
     ///
     /// # Errors
-    /// It had to read something that is not what was written; nothing is written.
+    /// The write had to read corrupted data. Nothing was written.
     pub(crate) fn try_commit(&mut self, batch: &Batch) -> Result<Committed, String> {
         if !self.rot.is_none() {
             plan(&self.rotten(Reads::Sound), batch)?;
@@ -100,16 +100,16 @@ impl Disk {
     }
 }
 
-/// What a read of a flipped event gives.
+/// What reading a corrupted event returns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Reads {
-    /// Nothing: that is an error.
+    /// An error.
     Sound,
-    /// What is there now.
+    /// The corrupted data.
     Flipped,
 }
 
-/// An event with a bit that is not as it was.
+/// Returns the event with one bit flipped.
 fn flipped(event: &Event) -> Event {
     let mut event = event.clone();
     match event.body.last_mut() {

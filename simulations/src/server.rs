@@ -1,4 +1,4 @@
-//! A server in the world: the real core over a virtual disk, and its driver (`drive.rs`).
+//! A simulated server: the real core on a simulated disk, and its driver (`drive.rs`).
 
 mod drive;
 
@@ -20,27 +20,27 @@ use crate::strike::bites::Cause;
 use crate::strike::certificates::Expired;
 use crate::strike::newer::Newer;
 
-/// A server.
+/// A simulated server.
 pub(crate) struct Server {
-    /// Its place in the configuration; the copy of a server has that of the original.
+    /// Its index in the configuration. A copy has the index of its original.
     pub(crate) place: usize,
     pub(crate) slot: Slot,
     pub(crate) generation: Generation,
     pub(crate) id: ServerId,
     pub(crate) origin: Origin,
-    /// Of its disk, when its run began.
+    /// The health of its disk when its run started.
     pub(crate) standing: Standing,
     /// How many times it started.
     pub(crate) run: u64,
     pub(crate) disk: Disk,
-    /// Disks the slot had before.
+    /// The disks that this server name had before.
     lost_disks: Vec<Disk>,
     pub(crate) replica: Option<Replica>,
     last_origin: Option<Origin>,
     inbox: VecDeque<Input>,
     tick_at: Option<Time>,
     paused_until: Option<Time>,
-    /// How far its clock is off by itself, and how far faults have moved it.
+    /// Its clock's baseline offset, and the additional offset from faults.
     pub(crate) drift_ms: i64,
     pub(crate) skew_ms: i64,
     pub(crate) skewed_by: Cause,
@@ -49,35 +49,35 @@ pub(crate) struct Server {
     pub(crate) full: bool,
     /// How late its loop runs, and until when.
     pub(crate) sluggish: (u64, Time),
-    /// The strike that ends it in its next write.
+    /// The injection that will crash it during its next write.
     pub(crate) tear: Option<usize>,
     /// The minor version of its release.
     pub(crate) speaks: u16,
-    /// Its version, if that is newer than the others'.
+    /// Set if it runs a newer version than the others.
     pub(crate) newer: Option<Newer>,
-    /// The strike that flipped bits on its disk, and whether its run has noticed.
+    /// The injection that corrupted its disk, and whether its run has noticed.
     pub(crate) rotten_by: Cause,
     pub(crate) damaged: bool,
-    /// Its certificate, if that has ended, and the number of its next event when it was alone with it.
+    /// Its certificate, if expired, and its next sequence number when it became isolated with it.
     pub(crate) expired: Option<Expired>,
     pub(crate) outside_from: Option<u64>,
-    /// The number of its next event when it noticed that its run goes on twice.
+    /// Its next sequence number when it noticed that its run is forked.
     pub(crate) twice_from: Option<u64>,
-    /// Since when it is accused of having an older state of its disk, which the operator reads.
+    /// Since when it has been reported as rolled back, which the operator reads.
     pub(crate) accused_at: Option<Time>,
     saving: Option<(PersistToken, Arc<Batch>)>,
-    /// What the disk had before its last write, if disks lie.
+    /// The disk's contents before the last write, if disks lie about syncing.
     unsynced: Option<Box<Disk>>,
     cluster: Vec<ServerAddr>,
     life: Life,
 }
 
-/// What becomes of a server that dies.
+/// What happens to a server after it stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Life {
-    /// It starts again.
+    /// It restarts.
     Goes,
-    /// It was a copy of a disk, and is gone.
+    /// It was a copy and is gone for good.
     Over,
 }
 
@@ -129,7 +129,7 @@ impl Server {
         }
     }
 
-    /// The same folder on another machine.
+    /// A server started from a copy of the original's data folder.
     pub(crate) fn copy_of(original: &Self) -> Self {
         let mut copy = Self::new(original.place, 0, &mut Rng::new(0));
         copy.expired = original.expired;
@@ -142,7 +142,7 @@ impl Server {
         copy
     }
 
-    /// The same machine once more, with all that is in its memory.
+    /// A clone of the original's machine, including its memory.
     pub(crate) fn clone_of(original: &Self) -> Option<Self> {
         let mut clone = Self::copy_of(original);
         clone.replica = Some(original.replica.clone()?);
@@ -154,23 +154,24 @@ impl Server {
         Some(clone)
     }
 
-    /// Whether it was a copy, and is gone.
+    /// Whether it was a copy that has been stopped for good.
     pub(crate) fn is_over(&self) -> bool {
         self.life == Life::Over
     }
 
-    /// Ends a copy for good; gives its disk back.
+    /// Stops a copy for good and returns its disk.
     pub(crate) fn end(&mut self) -> Disk {
         self.life = Life::Over;
         std::mem::take(&mut self.disk)
     }
 
-    /// The slot had that disk before.
+    /// Records a disk that this server name once had.
     pub(crate) fn had(&mut self, disk: Disk) {
         self.lost_disks.push(disk);
     }
 
-    /// Writes a batch as its release does: an older one keeps changes of features, but does not apply them.
+    /// Writes a batch as its release would. An older release stores feature changes without
+    /// applying them.
     fn commit(&mut self, batch: &Batch) -> Result<Committed, String> {
         let committed = self.disk.try_commit(batch)?;
         if self.speaks < CHANGES_FROM {
@@ -179,7 +180,7 @@ impl Server {
         Ok(committed)
     }
 
-    /// Only the first events of the present write get onto the disk. Returns false if nothing is being written.
+    /// Commits only a prefix of the write in progress. Returns `false` if there is none.
     pub(crate) fn tear_write(&mut self, rng: &mut Rng) -> bool {
         let Some((_, batch)) = self.saving.take_if(|(_, batch)| !batch.entries.is_empty()) else {
             return false;
@@ -208,20 +209,20 @@ impl Server {
         self.paused_until = None;
     }
 
-    /// Whether this slot has a message, on its disk or on one that was lost since.
+    /// Whether this server has the message on its disk, or had it on one that was lost.
     pub(crate) fn ever_had(&self, identity: &Identity) -> bool {
         self.disk.has(identity)
             || identity.mid.unix_ms() <= self.disk.floor_ms(identity.room)
             || self.lost_disks.iter().any(|disk| disk.has(identity))
     }
 
-    /// The highest floor of a room that was ever on a disk of this slot.
+    /// The highest retention cutoff of a room on any disk that this server has had.
     pub(crate) fn highest_floor_ms(&self, room: RoomId) -> u64 {
         let disks = self.lost_disks.iter().chain([&self.disk]);
         disks.map(|disk| disk.floor_ms(room)).max().unwrap_or_default()
     }
 
-    /// Loses the disk. The authority gives the slot its next certificate.
+    /// Loses the disk. The authority issues the server's next certificate.
     pub(crate) fn lose_disk(&mut self, rng: &mut Rng) {
         self.lost_disks.push(std::mem::take(&mut self.disk));
         self.generation += 1;
@@ -229,27 +230,27 @@ impl Server {
         self.last_origin = None;
     }
 
-    /// Some logs are damaged somewhere: what comes before is kept, everything else is made anew
-    /// from it, and the disk knows that it lost something.
+    /// Damages some logs at random positions. The intact prefixes are kept, everything else is
+    /// rebuilt from them, and the disk is marked as lossy.
     pub(crate) fn cut_out_damage(&mut self, rng: &mut Rng) {
         let kept = self.disk.cut_out_damage(rng);
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }
 
-    /// One event is damaged and cut out. Returns the events behind it in its log.
+    /// Damages one event and truncates its log there. Returns the events that followed it.
     pub(crate) fn cut_out(&mut self, damaged: EventId) -> Vec<Entry> {
         let (kept, behind) = self.disk.cut_out(damaged);
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
         behind
     }
 
-    /// What flipped is cut out, as damage is.
+    /// Truncates the logs at their corrupted events, as for damage.
     pub(crate) fn cut_out_rot(&mut self) {
         let kept = self.disk.cut_out_rot();
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }
 
-    /// An older state of the disk is put back.
+    /// Restores an older state of the disk.
     pub(crate) fn roll_back(&mut self, kept: Disk) {
         self.lost_disks.push(std::mem::replace(&mut self.disk, kept));
     }

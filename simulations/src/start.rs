@@ -1,5 +1,5 @@
-//! A server starts, and the only one that holds what it has to fetch dies. The starting server and the third one are a
-//! majority, and must take clients.
+//! A server starts, and the only server that holds the events it must fetch crashes. The starting
+//! server and the third form a majority and must accept clients.
 
 use std::time::Duration;
 
@@ -9,13 +9,14 @@ use chatty_core::session::ServerState;
 use crate::faults::Swarm;
 use crate::world::{Action, Failure, World};
 
-/// Lives through it. Returns how many events only the dead server held, by what the starting one heard. With the ways
-/// of few seeds, it has all of them before it is linked to both others: then the result is zero, and nobody dies.
+/// Runs the experiment. Returns how many events only the crashed server held, as far as the
+/// starting one knew. With a few seeds, it has them all before it is linked to both others. The
+/// result is then zero and nobody crashes.
 ///
 /// # Errors
-/// The server was not ready in time, or a rule was broken on the way.
+/// The server was not ready in time, or an invariant was violated.
 pub fn the_only_holder_dies(seed: u64) -> Result<u64, Failure> {
-    // This way takes so long that a server hears what another one holds well before it gets it.
+    // With this delay, a server learns what a peer holds well before it receives it.
     let swarm = Swarm { delay_micros: (150_000, 1), ..Swarm::calm(3, 6) };
     let mut world = World::with(swarm, Rng::new(seed));
     world.gather()?;

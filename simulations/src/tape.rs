@@ -1,4 +1,4 @@
-//! What a page shows of a run, collected only when somebody wants a page.
+//! The trace that the HTML report shows. It is only collected when a report is requested.
 
 use chatty_core::session::{Item, Request};
 use chatty_core::time::Time;
@@ -7,21 +7,21 @@ use crate::history::Did;
 use crate::network::Said;
 use crate::world::World;
 
-/// Most arrows on a page: the first ones are left out, since a person has to read it.
+/// The maximum number of arrows in a report. The earliest are dropped, to keep it readable.
 const ARROWS_MAX: usize = 60_000;
 
-/// Everything that is drawn of a run.
+/// Everything that the report draws.
 #[derive(Debug, Default)]
 pub struct Tape {
-    /// What went from one to another.
+    /// The messages between participants.
     pub arrows: Vec<Arrow>,
-    /// Arrows that were left out.
+    /// The number of arrows that were dropped.
     pub left_out: usize,
-    /// What happened at a single place.
+    /// The events at a single participant.
     pub marks: Vec<Mark>,
 }
 
-/// Somebody on the page.
+/// A server or a client in the trace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Who {
     /// A server, or a copy of one.
@@ -30,31 +30,31 @@ pub enum Who {
     Client(usize),
 }
 
-/// Something that went from one to another.
+/// A message from one participant to another.
 #[derive(Debug)]
 pub struct Arrow {
-    /// Who sent it.
+    /// The sender.
     pub from: Who,
-    /// Who got it.
+    /// The receiver.
     pub to: Who,
-    /// When it left.
+    /// When it was sent.
     pub sent: Time,
     /// When it arrived.
     pub came: Time,
     /// Its kind.
     pub kind: String,
-    /// All of it, for a person.
+    /// Its full debug output.
     pub what: String,
 }
 
-/// Something that happened at a single place.
+/// An event at a single participant.
 #[derive(Debug)]
 pub struct Mark {
-    /// At whom.
+    /// The participant.
     pub who: Who,
-    /// When.
+    /// Its time.
     pub at: Time,
-    /// What.
+    /// Its description.
     pub what: String,
 }
 

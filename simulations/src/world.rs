@@ -1,10 +1,10 @@
-//! The virtual world: one queue of what happens next, servers and clients that only know what they
-//! are told, and every invariant checked after every step.
+//! The simulated world: one event queue, servers and clients that know only what they receive, and
+//! every invariant checked after every step.
 //!
-//! Here is what a world is made of; `life.rs` is what it goes through, `steps.rs` the queue. `network.rs` and
-//! `lines.rs` carry what is said and cut connections, `server.rs` and `person.rs` drive the real state machines
-//! of servers and clients, `strike` makes the faults happen. `checks.rs` says what must hold of each thing that a
-//! server says, `heal.rs` what must hold in the end.
+//! This file holds the state, `lifecycle.rs` the phases of a run, and `steps.rs` the queue.
+//! `environment` carries traffic and breaks connections, `server.rs` and `user.rs` drive the real
+//! state machines of servers and clients, and `injection` causes the faults. `invariants` checks
+//! each server's claims and what must hold at the end.
 
 mod life;
 mod steps;
@@ -40,19 +40,19 @@ use crate::tape::Tape;
 
 pub(crate) use steps::Action;
 
-/// How a world draws what is left to chance.
+/// How a world generates its randomness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Edition {
-    /// From one stream, strikes only when they happen, as the old seeds need it that once broke a rule.
+    /// From one stream, with faults generated as they happen. Old regression seeds depend on this.
     First,
-    /// From many streams, by a schedule.
+    /// From many streams, following a schedule.
     Now,
 }
 
-/// The world.
+/// A simulated cluster with its clients.
 pub struct World {
     pub(crate) time: Time,
-    /// When all clients were in their rooms: schedules count from here.
+    /// When all clients were in their rooms. Schedule times count from here.
     pub(crate) began: Time,
     order: u64,
     queue: BTreeMap<(Time, u64), Action>,
@@ -62,7 +62,7 @@ pub struct World {
     entries: Vec<Entry>,
     pub(crate) redraws: Redraws,
     pub(crate) plant: Option<Plant>,
-    /// The scenes that are played, those that came to their end, and the people who play them.
+    /// The scheduled scenarios, those that completed, and their visitors.
     pub(crate) plays: Vec<Play>,
     pub(crate) played: BTreeMap<Scene, u64>,
     pub(crate) visitors: Visitors,
@@ -71,37 +71,37 @@ pub struct World {
     pub(crate) cables: BTreeMap<u64, Cable>,
     pub(crate) lines: BTreeMap<u64, Line>,
     pub(crate) last_id: u64,
-    /// Ways on which nothing arrives, and the strikes that cause it.
+    /// The blocked routes, and the injections that block them.
     pub(crate) blocked: BTreeMap<(usize, usize), Vec<Cause>>,
-    /// Ways that are bad.
+    /// The degraded routes.
     pub(crate) ways: BTreeMap<(usize, usize), Way>,
-    /// How many times longer than the least time each way takes.
+    /// Each route's delay, as a multiple of the base delay.
     pub(crate) times: BTreeMap<(usize, usize), u64>,
-    /// The strikes of this run.
+    /// The injections of this run.
     pub(crate) plan: Vec<Plan>,
-    /// The last strike of each kind at each place.
+    /// The last injection of each kind at each site.
     pub(crate) causes: BTreeMap<(Fault, Place), usize>,
-    /// Those that happened.
+    /// The injections that started.
     pub(crate) happened: Vec<Happened>,
-    /// What servers of a newer version said.
+    /// What servers of a newer version have sent.
     pub(crate) unknown: Unknown,
     /// Logs that have, or had, two versions.
     pub(crate) forks: Vec<Fork>,
-    /// Which servers were asked to verify.
+    /// The disk verifications.
     pub(crate) scrubs: Scrubs,
     pub(crate) felt: Felt,
     pub(crate) watch: Watch,
     pub(crate) turmoil: bool,
-    /// The servers whose disks were lost last, and what the others held then.
+    /// The servers whose disks were last lost, and what the others held at the time.
     pub(crate) replaced: Option<(Vec<usize>, Vector)>,
-    /// By when a disk that was put back has been accused, if at all.
+    /// The time by which a rolled-back disk has been detected, if it will be.
     pub(crate) judged_at: Time,
-    /// Until when the last wrong clock is off.
+    /// When the last wrong clock is fixed.
     pub(crate) clock_off_until: Option<Time>,
-    /// Accounts whose clients died with messages that may be lost.
+    /// The accounts whose clients crashed with messages that may be lost.
     pub(crate) orphans: BTreeSet<AccountId>,
     pub(crate) history: History,
-    /// How often each rule of the history had something to judge, once that was done.
+    /// How often each history rule was exercised, once the history is checked.
     pub(crate) judged: BTreeMap<Rule, u64>,
     /// Whether some servers cannot reach some others.
     pub(crate) cut: bool,
@@ -112,12 +112,12 @@ pub struct World {
 }
 
 impl World {
-    /// A world of that seed.
+    /// Creates the world of a seed.
     pub fn new(seed: u64) -> Self {
         Self::of(&Schedule::draw(seed))
     }
 
-    /// A world with that schedule.
+    /// Creates a world from a schedule.
     pub fn of(schedule: &Schedule) -> Self {
         let luck = Luck::many(schedule.luck);
         let mut world = Self::build(schedule.swarm.clone(), luck, Edition::Now);
@@ -125,21 +125,21 @@ impl World {
         world.luck_seed = schedule.luck;
         world.redraws = schedule.redraws;
         world.plant = schedule.plant;
-        // An older release does not open what is written in scenes.
+        // An older release refuses to open the data that scenarios write.
         if !schedule.has(Fault::Upgrade) {
             world.plays.clone_from(&schedule.plays);
         }
         world
     }
 
-    /// A world of that seed as the first edition drew it: see [`Swarm::draw_first`].
+    /// Creates the world of a seed as the first edition did: see [`Swarm::draw_first`].
     pub fn first_edition(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let swarm = Swarm::draw_first(&mut rng);
         Self::build(swarm, Luck::One(rng), Edition::First)
     }
 
-    /// A world with chosen parts and no plan.
+    /// Creates a world with these parameters and no schedule.
     pub fn with(swarm: Swarm, rng: Rng) -> Self {
         Self::build(swarm, Luck::One(rng), Edition::First)
     }
@@ -216,17 +216,17 @@ impl World {
         world
     }
 
-    /// Whether it draws from many streams, as all but those of the first edition do.
+    /// Whether it uses separate random streams, as all but first-edition worlds do.
     pub(crate) const fn is_many(&self) -> bool {
         matches!(self.luck, Luck::Many(_))
     }
 
-    /// Writes down what a page shows.
+    /// Enables tracing for the HTML report.
     pub fn tape(&mut self) {
         self.tape = Some(Tape::default());
     }
 
-    /// The schedule of what happened, without chance in it.
+    /// The schedule of what actually happened, without randomness.
     pub fn lived(&self) -> Schedule {
         let mut entries: Vec<Entry> =
             self.entries.iter().filter(|e| matches!(e.what, Planned::Act(_))).cloned().collect();
@@ -245,7 +245,7 @@ impl World {
         }
     }
 
-    /// The moment.
+    /// The current simulated time.
     pub const fn now(&self) -> Time {
         self.time
     }
@@ -255,7 +255,7 @@ impl World {
         self.began
     }
 
-    /// The servers and copies of servers, and whether each came later.
+    /// The names of the servers and their copies, and whether each was added later.
     pub(crate) fn server_names(&self) -> Vec<(String, bool)> {
         let name = |(n, server): (usize, &Server)| {
             let is_copy = n >= self.swarm.servers;
@@ -264,12 +264,12 @@ impl World {
         self.servers.iter().enumerate().map(name).collect()
     }
 
-    /// The clients.
+    /// The clients' names.
     pub(crate) fn client_names(&self) -> impl Iterator<Item = String> + use<> {
         (0..self.people.len()).map(|n| format!("person{n}"))
     }
 
-    /// What happened to servers and clients.
+    /// The faults that were injected.
     pub fn happened(&self) -> &[Happened] {
         &self.happened
     }
@@ -284,7 +284,7 @@ impl World {
         self.narrate = true;
     }
 
-    /// What the run is made of.
+    /// The run's parameters.
     pub const fn swarm(&self) -> &Swarm {
         &self.swarm
     }
@@ -294,14 +294,14 @@ impl World {
         self.last_id
     }
 
-    /// The moment by a server's clocks.
+    /// The current time by a server's clocks.
     pub(crate) fn now_of(&self, server: usize) -> Now {
         let skew = self.servers[server].skew_ms + self.servers[server].drift_ms;
         let wall = WALL_MS + self.time.as_micros() / 1000;
         Now { time: self.time, wall_ms: wall.saturating_add_signed(skew) }
     }
 
-    /// What all servers did together, and how many events there are.
+    /// The broadcast counters summed over all servers, and the number of events.
     pub(crate) fn totals(&self) -> (BroadcastCounts, u64) {
         let mut all = BroadcastCounts::default();
         for replica in self.servers.iter().filter_map(|server| server.replica.as_ref()) {

@@ -1,4 +1,4 @@
-//! Clients spread again by themselves.
+//! Clients rebalance automatically.
 
 use std::time::Duration;
 
@@ -6,10 +6,10 @@ use chatty_simulations::balance::{Spread, calm, come_and_go, rolling_restart};
 use chatty_simulations::world::Failure;
 
 const CLIENTS: usize = 60;
-/// Clients above the mean by no more than this stay.
+/// A server may exceed the mean by this many clients without rebalancing.
 const BEYOND: usize = 8;
-/// Clients that have just come stay for two minutes. The servers watch an uneven load for ten seconds, and then five
-/// clients a second go.
+/// Newly attached clients stay for two minutes. Servers observe an uneven load for ten seconds, and
+/// then move five clients per second.
 const SPREAD_WITHIN: Duration = Duration::from_secs(150);
 const MINUTE: Duration = Duration::from_secs(60);
 
@@ -25,7 +25,7 @@ mod long {
     use super::*;
 
     #[test]
-    fn after_a_rolling_restart_the_clients_spread_and_each_moves_at_most_once() {
+    fn clients_rebalance_after_rolling_restart_with_one_move_each() {
         for seed in 1..=3 {
             let run = |seed| rolling_restart(seed, CLIENTS, SPREAD_WITHIN);
             let (left, after) = lived(seed, run);
@@ -40,7 +40,7 @@ mod long {
     }
 
     #[test]
-    fn nobody_moves_where_clients_are_even() {
+    fn balanced_clients_do_not_move() {
         for seed in 1..=3 {
             let spread = lived(seed, |seed| calm(seed, CLIENTS, 10 * MINUTE));
             // The dialler spreads them by the hash of their accounts, which is even enough.
@@ -50,8 +50,8 @@ mod long {
     }
 
     #[test]
-    fn while_servers_come_and_go_nobody_is_asked_to_move_twice_in_two_minutes_and_it_ends() {
-        // A server asks an account once an hour, so it may take that long until they are even.
+    fn repeated_crashes_move_no_client_twice_in_two_minutes_and_settle() {
+        // A server asks an account to move at most once an hour, so balancing can take that long.
         let run = |seed| come_and_go(seed, CLIENTS, Duration::from_secs(45), 20, 65 * MINUTE);
         let (going, after) = lived(1, run);
         assert!(going.stay >= 2 * MINUTE, "{going:?}");

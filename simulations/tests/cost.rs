@@ -1,4 +1,4 @@
-//! The gates of the broadcast's cost, each as a test of its own.
+//! The gates on the broadcast's cost, one test each.
 
 use chatty_simulations::scale::gates::{GATES, Gate};
 

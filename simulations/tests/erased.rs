@@ -1,4 +1,4 @@
-//! What is left on a disk of messages below a floor.
+//! What remains on a disk of messages below a retention cutoff.
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ fn room() -> RoomId {
     RoomId::public("lobby")
 }
 
-/// An event of a log arrives.
+/// Commits the next event of a log.
 fn hear(disk: &mut Disk, log: u128, mid: Mid, body: &Body, floors: &Floors) -> (Outcome, u64) {
     let log = Log::of(Origin::new(log));
     let seq = disk.upto(log) + 1;
@@ -41,7 +41,7 @@ fn is_erased(disk: &Disk, log: u128, seq: u64) -> bool {
 }
 
 #[test]
-fn what_comes_below_a_floor_before_a_majority_has_it_is_erased_with_the_rest() {
+fn message_arriving_below_unreplicated_cutoff_is_erased_later() {
     let mut disk = Disk::default();
     let (none, floors): (Floors, Floors) =
         (Floors::default(), Arc::new([(room(), FLOOR_MS)].into()));
@@ -51,15 +51,15 @@ fn what_comes_below_a_floor_before_a_majority_has_it_is_erased_with_the_rest() {
     let nobody = Mid::new(0);
     hear(&mut disk, 1, nobody, &Floor { ms: FLOOR_MS }.into(), &none);
 
-    // The floor is known, and on one disk: a repetition with a smaller key, and a message that
-    // nobody here had seen.
+    // The cutoff is known but only on one disk. A resend with a smaller key arrives, and so does a
+    // message that is new here.
     assert_eq!(say(&mut disk, 0, old, &none), (Outcome::Below, 1));
     assert_eq!(say(&mut disk, 2, alone, &none), (Outcome::Below, 1));
     assert!(!is_erased(&disk, 0, 1) && !is_erased(&disk, 2, 1), "the floor may still be lost");
     let before = disk.sums();
     assert_eq!(before[&room()].messages, 2);
 
-    // A majority has it.
+    // A majority has the cutoff.
     let sweep = Batch { floors: floors.clone(), sweep: Some(None), ..Batch::default() };
     assert_eq!(disk.commit(&sweep).swept, Some(Swept::All));
     assert!(is_erased(&disk, 1, 1), "what had a place");

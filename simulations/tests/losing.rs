@@ -1,9 +1,10 @@
-//! Something is only on one disk, which loses it: what it had replaced is there again, and so is what was behind it.
+//! When a disk loses the only copy of an event, the value that it superseded reappears, and so do
+//! the events after it.
 
 use chatty_simulations::losing::{the_only_winner_is_lost, what_is_behind_damage_is_there_again};
 
 #[test]
-fn what_lost_to_a_write_that_is_lost_itself_is_there_again() {
+fn superseded_value_returns_when_winner_is_lost() {
     for seed in 1..=5 {
         let erased = the_only_winner_is_lost(seed)
             .unwrap_or_else(|failure| panic!("seed {seed}: {} at {:?}", failure.what, failure.at));
@@ -12,7 +13,7 @@ fn what_lost_to_a_write_that_is_lost_itself_is_there_again() {
 }
 
 #[test]
-fn what_only_a_damaged_disk_had_behind_the_damage_is_on_every_server_once() {
+fn messages_after_damage_reach_every_server_once() {
     for seed in 1..=5 {
         what_is_behind_damage_is_there_again(seed)
             .unwrap_or_else(|failure| panic!("seed {seed}: {} at {:?}", failure.what, failure.at));

@@ -1,4 +1,5 @@
-//! The broadcast behind Maelstrom's protocol: what it costs, how fast it is, what cuts do to it.
+//! The broadcast behind Maelstrom's protocol: its cost, its latency, and its behaviour under
+//! partitions.
 
 use std::path::Path;
 use std::time::Duration;
@@ -14,7 +15,8 @@ const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
-/// Every value is everywhere after one hop, with at most this many messages for each operation.
+/// Asserts that every value reaches all nodes in one hop, with at most this many messages per
+/// operation.
 #[track_caller]
 fn need_one_hop(nodes: usize, messages: f64) {
     let report = drive::run(&Scenario { nodes, ..Scenario::default() });
@@ -36,9 +38,10 @@ fn five_nodes_need_two_and_a_half_messages_an_operation_at_most_and_one_hop() {
     need_one_hop(5, 2.5);
 }
 
-/// Nobody notices such a cut before somebody speaks, and after the last one of each run nobody does.
+/// Such a partition goes unnoticed until a node sends, and after the last one of each run none
+/// does.
 #[test]
-fn a_short_cut_where_little_is_said_is_mended_within_a_second_too() {
+fn short_partition_under_low_load_recovers_within_a_second() {
     let mut heals = 0;
     for seed in 1..=8 {
         let scenario = Scenario {
@@ -65,7 +68,7 @@ fn lost_messages_lose_no_value() {
 }
 
 #[test]
-fn processes_speak_the_same_over_pipes() {
+fn node_processes_work_over_pipes() {
     let program = Path::new(env!("CARGO_BIN_EXE_chatty-maelstrom"));
     let length = Duration::from_secs(2);
     let scenario = Scenario { nodes: 3, rate: 50, length, ..Scenario::default() };
@@ -82,7 +85,7 @@ fn tell(node: &mut Node, line: &str) -> Vec<Said> {
 }
 
 #[test]
-fn what_is_malformed_is_answered_or_named_and_changes_nothing() {
+fn malformed_input_is_rejected_and_changes_nothing() {
     let mut node = Node::new(Options::default(), 1);
     let request =
         |body: &str| format!(r#"{{"src":"c1","dest":"n0","body":{{"msg_id":7,{body}}}}}"#);
@@ -139,7 +142,7 @@ mod long {
     }
 
     #[test]
-    fn a_cut_loses_nothing_and_is_mended_within_a_second_of_its_heal() {
+    fn partition_loses_nothing_and_recovers_within_a_second() {
         for cut in Cut::ALL {
             let length = Duration::from_secs(40);
             let scenario = Scenario { cuts: vec![cut], length, seed: 3, ..Scenario::default() };

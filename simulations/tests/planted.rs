@@ -1,5 +1,5 @@
-//! A fault of the world itself is found, made short, written down, replayed and drawn: disks that
-//! call things synced which a crash takes away.
+//! A fault planted in the simulator, disks that lose synced data in a crash, is detected, shrunk,
+//! saved, replayed and rendered.
 
 use chatty_simulations::live;
 use chatty_simulations::page::page;
@@ -13,7 +13,7 @@ fn planted(seed: u64) -> Schedule {
 }
 
 #[test]
-fn a_disk_that_lies_is_found_made_short_replayed_and_drawn() {
+fn lying_disk_is_detected_shrunk_replayed_and_rendered() {
     let (seed, world, failure) = (1..200)
         .find_map(|seed| {
             let mut world = World::of(&planted(seed));

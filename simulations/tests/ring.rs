@@ -1,4 +1,4 @@
-//! Servers that feed each other, without the log's own server.
+//! Servers that feed each other in a cycle that excludes the log's own server.
 
 use chatty_simulations::scale::ring::opens;
 

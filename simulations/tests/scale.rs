@@ -1,4 +1,4 @@
-//! The figures in the documentation for more servers are the measured ones.
+//! The documented figures for larger clusters match the measured ones.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Seeds and schedules as tests: determinism, and every history that once broke a rule.
+//! Seeds and schedules as tests: determinism, and regressions for every history that once violated
+//! an invariant.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -12,8 +13,8 @@ use chatty_simulations::schedule::{Entry, Planned, Redraws, Schedule, Strike};
 use chatty_simulations::world::World;
 use chatty_simulations::{feeds, live, run};
 
-/// Each of these broke a rule once; what was wrong then is beside it. They are seeds of the first
-/// edition: see `Swarm::draw_first`. What is found since is in `simulations/schedules`.
+/// Seeds that once violated an invariant, with what was wrong. They belong to the first edition:
+/// see `Swarm::draw_first`. Later regressions are in `simulations/schedules`.
 const ONCE_BROKEN: &[(u64, &str)] = &[
     (1266, "equal digests did not count what a disk holds: never replicated"),
     (1167, "the same, after a blip of all links"),
@@ -31,9 +32,10 @@ const ONCE_BROKEN: &[(u64, &str)] = &[
     (1987, "the same, by the echo of a digest"),
 ];
 
-/// By the program, which shortens and draws a failing seed. `scripts/release-check` runs more.
+/// Runs through the program, which shrinks and renders a failing seed. `scripts/release-check` runs
+/// more seeds.
 #[test]
-fn five_hundred_seeds_keep_every_rule_under_every_kind_of_fault() {
+fn five_hundred_seeds_pass_under_every_kind_of_fault() {
     let folder = concat!(env!("CARGO_TARGET_TMPDIR"), "/seeds");
     let swept = Command::new(env!("CARGO_BIN_EXE_chatty-simulations"))
         .args(["run", "--seeds", "500", "--each-fault", "20", "--out", folder])
@@ -42,7 +44,7 @@ fn five_hundred_seeds_keep_every_rule_under_every_kind_of_fault() {
 }
 
 #[test]
-fn histories_that_once_broke_a_rule_keep_all_of_them() {
+fn regression_seeds_pass() {
     for (seed, why) in ONCE_BROKEN {
         if let Err(failure) = live(&mut World::first_edition(*seed)) {
             panic!("seed {seed} ({why}): {} at {:?}", failure.what, failure.at);
@@ -50,9 +52,10 @@ fn histories_that_once_broke_a_rule_keep_all_of_them() {
     }
 }
 
-/// Each schedule ends as it says: the kept ones broke a rule once, and do not any more.
+/// Each schedule must end as it declares. The saved ones once violated an invariant and no longer
+/// do.
 #[test]
-fn schedules_that_once_broke_a_rule_keep_all_of_them() {
+fn regression_schedules_pass() {
     let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("schedules");
     let files = std::fs::read_dir(folder).expect("the folder of schedules");
     let mut replayed = 0;
@@ -84,9 +87,9 @@ fn two_seeds_have_two_traces() {
     assert_ne!(trace(1), trace(2));
 }
 
-/// What happened in a run is a schedule without chance, which makes it happen again.
+/// What happened in a run forms a schedule without randomness that reproduces it.
 #[test]
-fn what_was_lived_is_lived_again_by_its_schedule() {
+fn realized_schedule_reproduces_the_run() {
     let mut redrawn = 0;
     for seed in 1..=20 {
         let mut world = World::new(seed);
@@ -103,9 +106,9 @@ fn what_was_lived_is_lived_again_by_its_schedule() {
     assert!(redrawn > 0, "some strike was drawn again");
 }
 
-/// A face that nobody looks at, and into which nobody types, has tested nothing.
+/// A front end that nobody looks at or types into has tested nothing.
 #[test]
-fn people_look_at_their_faces_and_say_things_by_them() {
+fn users_view_and_type_into_front_ends() {
     let (mut looks, mut typed) = (0, 0);
     for seed in 1..=10 {
         let report = run(seed).expect("a good seed");
@@ -114,9 +117,9 @@ fn people_look_at_their_faces_and_say_things_by_them() {
     assert!(looks > 100 && typed > 20, "{looks} looks, and {typed} things said");
 }
 
-/// Everything that was drawn happened, or is counted as impossible.
+/// Every scheduled fault either happened or is counted as impossible.
 #[test]
-fn every_strike_happened_or_is_counted() {
+fn every_injection_is_accounted_for() {
     for seed in 1..=40 {
         let drawn = Schedule::draw(seed).strikes() as u64;
         let report = run(seed).expect("a good seed");
@@ -127,7 +130,7 @@ fn every_strike_happened_or_is_counted() {
     }
 }
 
-/// People talk for 4 seconds, and nothing else happens but this fault.
+/// Users chat for 4 seconds, with no fault but this one.
 fn struck_by(fault: Fault, hard: u8, long: Duration) -> Schedule {
     let mut schedule = Schedule::draw(1);
     schedule.redraws = Redraws::Never;
@@ -140,9 +143,9 @@ fn struck_by(fault: Fault, hard: u8, long: Duration) -> Schedule {
     schedule
 }
 
-/// A fault that changed nothing, because nothing happened meanwhile, has tested nothing.
+/// A fault that had no effect, because nothing happened while it lasted, has tested nothing.
 #[test]
-fn a_fault_that_changed_nothing_before_it_ended_is_counted_apart() {
+fn ineffective_fault_is_counted_separately() {
     let faults = [
         Fault::Cut,
         Fault::OneWay,
@@ -177,9 +180,10 @@ fn a_fault_that_changed_nothing_before_it_ended_is_counted_apart() {
     }
 }
 
-/// Kinds that came after the others leave the rest of a seed as it was, and happen in the seeds that draw them.
+/// Kinds of fault that were added later happen in the seeds that enable them, and leave the rest of
+/// the schedule unchanged.
 #[test]
-fn kinds_of_fault_that_came_later_happen_and_change_no_other_draw() {
+fn later_fault_kinds_happen_without_changing_other_draws() {
     let later = |entry: &Entry| match &entry.what {
         Planned::Strike(strike) => Fault::ALL[Fault::SECOND..].contains(&strike.fault),
         Planned::Act(_) => false,
@@ -196,7 +200,7 @@ fn kinds_of_fault_that_came_later_happen_and_change_no_other_draw() {
     }
 }
 
-/// Every second two of five servers may lose their disks together, each time two others.
+/// Every second, two of five servers may lose their disks together, a different pair each time.
 #[test]
 fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
     let mut pairs = 0;
@@ -225,8 +229,8 @@ fn two_of_five_disks_lost_at_once_lose_nothing_that_was_replicated() {
     assert!(pairs > 20, "only {pairs} times two were lost at once");
 }
 
-/// The formulas of the broadcast: (N-1)² copies at most when nothing is pruned, `feeds`·(N-1) at
-/// most and N-1 at least once prunes have ceased, and no repair without a fault.
+/// Checks the broadcast's formulas: at most (N-1)² copies before pruning, between N-1 and
+/// `feeds`·(N-1) once pruning has stopped, and no repair without a fault.
 fn holds_the_formulas(mesh: impl Fn(usize, Feeds) -> bool) {
     for (servers, setting) in feeds::settings().into_iter().filter(|(n, feeds)| mesh(*n, *feeds)) {
         let cost = feeds::cost(servers, setting, 1)

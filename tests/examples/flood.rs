@@ -1,8 +1,10 @@
-//! Clients that keep to nothing: `cargo run --release -p chatty-tests --example flood -- FOLDER [CLIENTS]
-//! [SECONDS]`, with the folder of a cluster that `scripts/cluster up` made.
+//! Floods a cluster with clients that ignore backpressure: `cargo run --release -p chatty-tests
+//! --example flood -- FOLDER [CLIENTS]
+//! [SECONDS]`, where `FOLDER` is a cluster created by `scripts/cluster up`.
 //!
-//! Each says messages of 128 bytes as fast as its connection takes them, whatever it is told. Every second:
-//! how many were said, taken and refused, and the most memory that a server has had.
+//! Each client sends 128-byte messages as fast as its connection allows, regardless of the
+//! responses. Every second, the program prints how many were sent, accepted and rejected, and the
+//! peak memory of any server.
 
 use std::process::Command;
 use std::sync::Arc;
@@ -19,7 +21,7 @@ use chatty_tests::repository;
 
 type Failure = Box<dyn std::error::Error + std::marker::Send + Sync>;
 
-/// What the servers were asked and said.
+/// Counts of requests and responses.
 #[derive(Default)]
 struct Counts {
     said: AtomicU64,
@@ -42,7 +44,7 @@ async fn main() -> Result<(), Failure> {
         let counts = counts.clone();
         tokio::spawn(async move {
             loop {
-                // A client that is sent away comes again.
+                // A disconnected client reconnects.
                 if flood(nth, addr, authority, &counts).await.is_err() {
                     counts.cut.fetch_add(1, Relaxed);
                     tokio::time::sleep(Duration::from_millis(100)).await;
@@ -70,7 +72,7 @@ async fn main() -> Result<(), Failure> {
     Ok(())
 }
 
-/// The most memory that any of the servers has had, in MiB.
+/// The peak memory of any server, in MiB.
 fn peak(folder: &str, cluster: &Cluster) -> Result<u64, Failure> {
     let mut most = 0;
     for server in &cluster.servers {

@@ -1,8 +1,10 @@
-//! How long somebody before the page waits, on servers of its own: `cargo run --release -p chatty-tests --example page`.
-//! `scripts/test tests` has installed by then what drives the browser.
+//! Measures the web app's latency on a cluster of its own:
+//! `cargo run --release -p chatty-tests --example page`. Run `scripts/test tests` first to install
+//! the browser driver.
 //!
-//! Prints medians of 20 tries. Exit code 1 if the next line after the death of the page's server takes more than 300
-//! ms, the next after it freezes more than 3 s, or the first line of a page that is opened more than a second.
+//! Prints medians of 20 tries. Exits with code 1 if the next message takes more than 300 ms after
+//! the server dies or more than 3 s after it freezes, or if the first message appears more than a
+//! second after the page is opened.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -41,7 +43,7 @@ fn main() -> ExitCode {
         let took = since(killed);
         cluster.ok(&["start", "s1"]);
         cluster.wait_linked();
-        // It begins with the server that it came from.
+        // After a reload, the web app starts with the server that served it.
         cid.reloads();
         cid.shows(&format!("cid And now {nth}?\n"));
         took
@@ -49,7 +51,7 @@ fn main() -> ExitCode {
     let killed =
         median("his server is killed while he types: the next line is said", killed.collect());
     let frozen = (0..TRIES).map(|nth| {
-        // A page gives a new connection extra time for what it resends.
+        // The web app gives a new connection extra time for resends.
         std::thread::sleep(Duration::from_secs(1));
         cluster.signal("s1", Signal::SIGSTOP);
         let frozen = Instant::now();
@@ -74,15 +76,15 @@ fn since(began: Instant) -> u64 {
     u64::try_from(began.elapsed().as_millis()).expect("some seconds")
 }
 
-/// Milliseconds from the beginning of a page until a line is drawn that somebody said. Then the page is closed: the next
-/// one, and the fail-over, would wait for all of them.
+/// Milliseconds from page load until a message is drawn. The page is then closed, since open pages
+/// would slow down the next one and the failover.
 fn first_line(page: Page<'_>) -> u64 {
     let took = drawn(&page, "document.querySelector('.log .said')");
     page.closes();
     took
 }
 
-/// Returns once a line is drawn, and nothing beside it says that servers have yet to take it.
+/// Returns once a message is drawn without a pending marker.
 fn is_said(page: &Page<'_>, text: &str) {
     drawn(
         page,
@@ -92,7 +94,7 @@ fn is_said(page: &Page<'_>, text: &str) {
     );
 }
 
-/// Milliseconds from the beginning of a page until something holds of it, looked at before each picture.
+/// Milliseconds from page load until a condition holds, checked before each frame.
 fn drawn(page: &Page<'_>, what: &str) -> u64 {
     let script = format!(
         "new Promise((done) => {{
@@ -106,7 +108,7 @@ fn drawn(page: &Page<'_>, what: &str) -> u64 {
     page.runs(&script).as_u64().expect("a time")
 }
 
-/// Prints what was measured, in milliseconds; gives the median.
+/// Prints the measurements in milliseconds and returns the median.
 fn median(what: &str, mut all: Vec<u64>) -> u64 {
     all.sort_unstable();
     let (median, most) = (all[all.len() / 2], all[all.len() - 1]);

@@ -1,5 +1,5 @@
-//! People before the page: Chromium, in which `tests/browser/driver.js` does what they do and tells as text what they
-//! see.
+//! Drives the web app in Chromium. `tests/browser/driver.js` performs user actions and reports the
+//! screen as text.
 
 use std::cell::RefCell;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -15,17 +15,17 @@ use crate::wait::{LONG, eventually};
 /// `scripts/test` sets this where Chromium cannot be installed.
 const NONE: &str = "CHATTY_NO_BROWSER";
 
-/// A browser, in which each person has a profile of his own; dropped, it is gone.
+/// A browser with a separate profile for each user. Dropping it closes it.
 #[derive(Debug)]
 pub struct Browser {
     driver: Child,
     answers: RefCell<BufReader<ChildStdout>>,
-    /// Processes that stand still.
+    /// The processes that are stopped.
     still: RefCell<Vec<Pid>>,
 }
 
 impl Browser {
-    /// Whether one can be started. If not, it is told that nothing was tried.
+    /// Whether a browser can be started. If not, prints that the test was skipped.
     pub fn is_there() -> bool {
         let is_there = std::env::var_os(NONE).is_none();
         if !is_there {
@@ -34,10 +34,11 @@ impl Browser {
         is_there
     }
 
-    /// Starts one. `None` where there is none, as `scripts/test` has told by then.
+    /// Starts a browser. Returns `None` if there is none, which `scripts/test` has already
+    /// reported.
     ///
     /// # Panics
-    /// If Node is not there, which it is where Chromium is.
+    /// If Node is missing, although it is installed wherever Chromium is.
     #[track_caller]
     pub fn start() -> Option<Self> {
         if !Self::is_there() {
@@ -59,7 +60,7 @@ impl Browser {
         self.does(&json!(["phones"]));
     }
 
-    /// Opens an address in a new tab of this person.
+    /// Opens an address in a new tab of this user's profile.
     #[track_caller]
     pub fn open(&self, who: &str, address: &str) -> Page<'_> {
         Page { browser: self, tab: self.does(&json!(["open", who, address])) }
@@ -71,7 +72,7 @@ impl Browser {
         self.does(&json!(["site"])).as_str().expect("an address").to_owned()
     }
 
-    /// All of it stands still, as on a laptop that is shut.
+    /// Freezes all browser processes, as when a laptop is closed.
     #[track_caller]
     pub fn stands_still(&self) {
         let ids = self.does(&json!(["processes"]));
@@ -81,7 +82,7 @@ impl Browser {
         self.signal(Signal::SIGSTOP);
     }
 
-    /// It goes on.
+    /// Resumes the frozen processes.
     pub fn goes_on(&self) {
         self.signal(Signal::SIGCONT);
         self.still.borrow_mut().clear();
@@ -89,12 +90,12 @@ impl Browser {
 
     fn signal(&self, signal: Signal) {
         for pid in self.still.borrow().iter() {
-            // Some end by themselves.
+            // Some processes may have exited.
             let _ = kill(*pid, signal);
         }
     }
 
-    /// Has the driver do something; gives its answer.
+    /// Sends a command to the driver and returns its response.
     #[track_caller]
     fn does(&self, deed: &Value) -> Value {
         let mut input = self.driver.stdin.as_ref().expect("a pipe");
@@ -111,7 +112,7 @@ impl Browser {
 impl Drop for Browser {
     fn drop(&mut self) {
         self.goes_on();
-        // It ends with its input, and Chromium with it.
+        // The driver exits when its input closes, and Chromium with it.
         drop(self.driver.stdin.take());
         let _ = self.driver.wait();
     }
@@ -132,7 +133,7 @@ impl Page<'_> {
         self.browser.does(&Value::Array(words))
     }
 
-    /// Gives a name at the door, and waits until one can talk.
+    /// Enters a name on the welcome screen and waits for the composer.
     #[track_caller]
     pub fn comes_in(&self, name: &str) {
         self.fills("Choose a nickname", name);
@@ -140,7 +141,7 @@ impl Page<'_> {
         self.shows("▏");
     }
 
-    /// The same as somebody with an account.
+    /// Logs in with an account and waits for the composer.
     #[track_caller]
     pub fn logs_in(&self, name: &str, password: &str) {
         self.clicks("I have an account");
@@ -177,7 +178,7 @@ impl Page<'_> {
         self.press("Enter");
     }
 
-    /// Clicks on the button that is called so.
+    /// Clicks the button with this label.
     #[track_caller]
     pub fn clicks(&self, button: &str) {
         self.does("clicks", &[button]);
@@ -195,7 +196,7 @@ impl Page<'_> {
         self.does("reads", &[field]).as_str().expect("a text").to_owned()
     }
 
-    /// Fills in the field that is called so.
+    /// Fills in the field with this label.
     #[track_caller]
     pub fn fills(&self, field: &str, text: &str) {
         self.does("fills", &[field, text]);
@@ -207,20 +208,20 @@ impl Page<'_> {
         self.does("reloads", &[]);
     }
 
-    /// The tab is closed.
+    /// Closes the tab.
     #[track_caller]
     pub fn closes(self) {
         self.does("closes", &[]);
     }
 
-    /// What the page shows: rooms and people with what is new, the conversation, who is there. What
-    /// [`told`](crate::told) makes of a terminal's screen is the same.
+    /// The page as text: rooms and users with unread counts, the conversation and the member list.
+    /// [`snapshot_text`](crate::snapshot_text) gives the same format for a terminal.
     #[track_caller]
     pub fn screen(&self) -> String {
         self.look(None)
     }
 
-    /// The same, once it is something else than before.
+    /// The page as text, once it differs from `before`.
     #[track_caller]
     fn look(&self, before: Option<&str>) -> String {
         self.does("look", before.as_slice()).as_str().expect("a text").to_owned()
@@ -232,8 +233,8 @@ impl Page<'_> {
         self.looks(&format!("{wanted:?} is shown"), |screen| screen.contains(wanted));
     }
 
-    /// Waits until the page fits. That is asked again only once the page has changed, so it must depend on nothing
-    /// else.
+    /// Waits until `fits` accepts the page. It is called again only when the page changes, so it
+    /// must depend on nothing else.
     #[track_caller]
     pub fn looks(&self, what: &str, fits: impl Fn(&str) -> bool) {
         let mut before: Option<String> = None;
@@ -248,13 +249,13 @@ impl Page<'_> {
         });
     }
 
-    /// The value of an expression of JavaScript, once it has one.
+    /// Evaluates a JavaScript expression and awaits its value.
     #[track_caller]
     pub fn runs(&self, script: &str) -> Value {
         self.does("runs", &[script])
     }
 
-    /// Bytes of memory that the page needs.
+    /// The page's memory use, in bytes.
     #[track_caller]
     pub fn weighs(&self) -> u64 {
         self.does("weighs", &[]).as_u64().expect("a number")

@@ -1,4 +1,4 @@
-//! People and programs that talk: the `chatty` program, run as a process.
+//! Test users, who run the `chatty` program as a process.
 
 mod running;
 
@@ -19,7 +19,7 @@ pub fn text(message: &Value) -> &str {
     message["text"].as_str().unwrap_or_default()
 }
 
-/// The texts of messages, as they stand.
+/// The texts of messages, in order.
 pub fn texts(messages: &[Value]) -> Vec<&str> {
     messages.iter().map(text).collect()
 }
@@ -29,10 +29,10 @@ pub fn key(message: &Value) -> &str {
     message["key"].as_str().unwrap_or_default()
 }
 
-/// The objects of `--json`, one a line.
+/// Parses `--json` output, one object per line.
 ///
 /// # Panics
-/// On anything else: nothing but objects goes to standard output.
+/// On anything else, since standard output must contain only objects.
 #[track_caller]
 pub(crate) fn parse_lines(out: &[u8]) -> Vec<Value> {
     let out = std::str::from_utf8(out).expect("standard output is UTF-8");
@@ -47,18 +47,18 @@ fn parse_line(line: &str) -> Value {
     value
 }
 
-/// What a command did.
+/// The result of running a command.
 #[derive(Debug)]
 pub struct Ran {
-    /// How it ended.
+    /// Its exit status.
     pub status: ExitStatus,
     /// The objects it printed.
     pub objects: Vec<Value>,
-    /// What it said on standard error.
+    /// Its standard error.
     pub errors: String,
 }
 
-/// Somebody with a client: a nick, a cluster, and perhaps a server to start with.
+/// A test user: a nick, a cluster and optionally a preferred server.
 #[derive(Debug, Clone)]
 pub struct Person {
     programs: PathBuf,
@@ -79,22 +79,22 @@ impl Person {
         }
     }
 
-    /// The same person, starting with that server.
+    /// The same user, starting with this server.
     #[must_use]
     pub fn on(&self, server: &str) -> Self {
         Self { server: Some(server.into()), ..self.clone() }
     }
 
-    /// The same person, with the client in that folder.
+    /// The same user, running the client in this folder.
     #[must_use]
     pub fn with(&self, programs: &Path) -> Self {
         Self { programs: programs.into(), ..self.clone() }
     }
 
-    /// The same person at another computer, which has that name and a home of its own.
+    /// The same user on another computer with this host name and its own home folder.
     ///
     /// # Panics
-    /// If there is one of that name.
+    /// If that computer already exists.
     #[must_use]
     #[track_caller]
     pub fn at(&self, computer: &str) -> Self {
@@ -113,7 +113,7 @@ impl Person {
         self.with(&home)
     }
 
-    /// The name asked for.
+    /// The requested nick.
     pub fn nick(&self) -> &str {
         &self.nick
     }
@@ -131,7 +131,7 @@ impl Person {
         command
     }
 
-    /// Runs a command with that on its standard input, however it ends.
+    /// Runs a command with `input` on its standard input, whether or not it succeeds.
     #[track_caller]
     pub fn feed(&self, arguments: &[&str], input: &[u8]) -> Output {
         let mut command = self.command(arguments);
@@ -142,7 +142,7 @@ impl Person {
         child.wait_with_output().expect("our child")
     }
 
-    /// Runs a command with `--json`, however it ends.
+    /// Runs a command with `--json`, whether or not it succeeds.
     #[track_caller]
     pub fn run(&self, arguments: &[&str]) -> Ran {
         let done = self.command(arguments).arg("--json").output().expect("chatty runs");
@@ -153,7 +153,7 @@ impl Person {
         }
     }
 
-    /// Runs a command with `--json`; gives the objects it printed.
+    /// Runs a command with `--json` and returns the objects that it printed.
     ///
     /// # Panics
     /// If it fails.
@@ -164,10 +164,10 @@ impl Person {
         ran.objects
     }
 
-    /// Runs a command that must be refused; gives the reason.
+    /// Runs a command that must be rejected, and returns the reason.
     ///
     /// # Panics
-    /// If it does not fail, or says nothing.
+    /// If it succeeds or gives no reason.
     #[track_caller]
     pub fn refused(&self, arguments: &[&str]) -> String {
         let ran = self.run(arguments);
@@ -176,21 +176,21 @@ impl Person {
         ran.errors
     }
 
-    /// Says something and waits until it is on a majority of the disks; gives the receipt.
+    /// Sends a message, waits until it is replicated and returns the receipt.
     #[track_caller]
     pub fn say(&self, room: &str, text: &str) -> Value {
         self.ok(&["send", room, text]).pop().expect("a receipt")
     }
 
-    /// The last lines of a room, or with `@nick` what that person and this one said to each other.
+    /// The last messages of a room, or of the direct conversation with `@nick`.
     #[track_caller]
     pub fn reads(&self, room: &str) -> Vec<String> {
         let history = self.ok(&["history", room, "--last", "100"]);
         history.iter().map(|message| text(message).to_owned()).collect()
     }
 
-    /// Waits until that is what a room has, from the first line to the last: a session ends when one server
-    /// has its last words, and the others get them a moment later.
+    /// Waits until a room's history equals `wanted`. A session ends when one server has its last
+    /// messages, and the others receive them a moment later.
     #[track_caller]
     pub fn reads_soon(&self, room: &str, wanted: &[&str]) {
         eventually(&format!("{wanted:?} is said in {room}"), LONG, || {
@@ -199,7 +199,8 @@ impl Person {
         });
     }
 
-    /// Shows a room; returns when it is open, so that what is said from now on is shown.
+    /// Starts `chatty tail` and returns once the room is open, so that all later messages are
+    /// shown.
     #[track_caller]
     pub fn tail(&self, room: &str) -> Tail {
         let tail = Tail::start(self.command(&["tail", room, "--json"]));
@@ -207,13 +208,13 @@ impl Person {
         tail
     }
 
-    /// Shows a room, its last messages first, without waiting for anything.
+    /// Starts `chatty tail` with these arguments, without waiting.
     pub fn tail_with(&self, arguments: &[&str]) -> Tail {
         Tail::start(self.command(&[&["tail"], arguments, &["--json"]].concat()))
     }
 
-    /// Waits until the server of this person (or any) shows that he has the room open: a member is
-    /// shown in it, too, while he is away.
+    /// Waits until this user's server (or any) shows that they have the room open. Merely being
+    /// listed is not enough, since members are listed while away.
     #[track_caller]
     pub fn wait_seen_in(&self, room: &str) {
         let is_there = |person: &Value| {
@@ -223,7 +224,7 @@ impl Person {
         self.wait_who(&format!("{} has {room} open", self.nick), room, is_there);
     }
 
-    /// Waits until the server of this person (or any) shows that nick in the room.
+    /// Waits until this user's server (or any) lists `nick` in the room.
     #[track_caller]
     pub fn wait_sees(&self, nick: &str, room: &str) {
         let is_it = |person: &Value| person["nick"] == nick;
@@ -240,7 +241,7 @@ impl Person {
         });
     }
 
-    /// Sends line after line with `send --stdin`.
+    /// Starts `send --stdin`, to send messages line by line.
     pub fn flow(&self, room: &str) -> Flow {
         self.flow_with(room, &[])
     }

@@ -23,8 +23,9 @@ pub fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap_or(Path::new("/"))
 }
 
-/// Names the folder of the programs once they are built. Scripts set it for what they run (`build_programs` in
-/// `scripts/lib.sh`), and tests for scripts: so the sources are searched once, not for each test.
+/// The variable that names the folder of the built programs. Scripts set it for what they run
+/// (`build_programs` in `scripts/lib.sh`), and tests set it for scripts, so that the sources are
+/// checked once instead of for each test.
 const BUILT: &str = "CHATTY_BUILT";
 
 /// The folder with the programs `chatty` and `chatty-server`, built if they are older than their
@@ -55,20 +56,20 @@ pub fn run_script(script: &str, arguments: &[&str]) -> Output {
     Command::new(repository().join("scripts").join(script))
         .args(arguments)
         .env(BUILT, programs())
-        // Where scripts look for them.
+        // Scripts look for the programs here.
         .env("CARGO_TARGET_DIR", programs().parent().expect("they are in a target folder"))
         .stdin(Stdio::null())
         .output()
         .expect("the script runs")
 }
 
-/// A cluster with a folder and ports of its own; dropped, it leaves nothing running.
+/// A cluster with its own folder and ports. Dropping it stops all its processes.
 #[derive(Debug)]
 pub struct TestCluster {
     folder: PathBuf,
     ports: Ports,
     servers: usize,
-    /// Servers that were killed and may not be gone yet: whatever is started next waits for them.
+    /// Killed servers that may not have exited yet. The next command waits for them.
     killed: Mutex<Vec<Pid>>,
 }
 
@@ -84,7 +85,7 @@ impl TestCluster {
         cluster
     }
 
-    /// A folder and ports for a cluster that nobody has made yet.
+    /// Reserves a folder and ports for a cluster that is not created yet.
     pub fn down(servers: usize) -> Self {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
@@ -96,20 +97,21 @@ impl TestCluster {
         Self { folder, ports: Ports::take(), servers, killed: Mutex::default() }
     }
 
-    /// Makes the cluster if it is new, starts every server that does not run, and waits until all are linked:
-    /// what `scripts/cluster up` does once all is built.
+    /// Creates the cluster if necessary, starts every stopped server and waits until all are
+    /// linked, like `scripts/cluster up` after the build.
     #[track_caller]
     pub fn start_all(&self) {
         self.make("up", "--port");
     }
 
-    /// Makes the cluster, and starts none of its servers; gives what was told.
+    /// Creates the cluster without starting it, and returns the command's output.
     #[track_caller]
     pub fn init(&self) -> Output {
         self.make("init", "--base-port")
     }
 
-    /// Runs a command of `chatty-server` that makes this cluster. Each calls the first port differently.
+    /// Runs a `chatty-server` command that creates this cluster. `first_port` is that command's
+    /// flag for the first port.
     #[track_caller]
     fn make(&self, command: &str, first_port: &str) -> Output {
         self.wait_for_the_killed();
@@ -122,7 +124,7 @@ impl TestCluster {
         done
     }
 
-    /// Where everything of this test lies.
+    /// The folder that holds all files of this test.
     pub fn folder(&self) -> &Path {
         &self.folder
     }
@@ -137,7 +139,7 @@ impl TestCluster {
         self.ports.base()
     }
 
-    /// The address of a server's page.
+    /// The address of a server's web app.
     ///
     /// # Panics
     /// If there is no such server.
@@ -153,7 +155,7 @@ impl TestCluster {
         (1..=self.servers).map(|i| format!("s{i}")).collect()
     }
 
-    /// Runs `scripts/cluster` on this cluster, however it ends.
+    /// Runs `scripts/cluster` on this cluster, whether or not it succeeds.
     pub fn script(&self, arguments: &[&str]) -> Output {
         self.wait_for_the_killed();
         let dir = self.dir();
@@ -168,7 +170,7 @@ impl TestCluster {
         processes::wait_for_the_end(&killed);
     }
 
-    /// Runs `scripts/cluster` on this cluster; gives its standard output.
+    /// Runs `scripts/cluster` on this cluster and returns its standard output.
     ///
     /// # Panics
     /// If it fails.
@@ -177,11 +179,11 @@ impl TestCluster {
         succeeded("scripts/cluster", arguments, &self.script(arguments))
     }
 
-    /// A cluster whose servers all have these keys of `server.toml`. Each is given as it stands in the explanations
-    /// that `init` writes, and as it should be.
+    /// Starts a cluster whose servers all have these `server.toml` settings. Each is given as the
+    /// commented line that `init` writes and its replacement.
     ///
     /// # Panics
-    /// If a key is not there.
+    /// If such a line is missing.
     #[track_caller]
     pub fn up_with(servers: usize, keys: &[(&str, &str)]) -> Self {
         let cluster = Self::down(servers);
@@ -195,12 +197,13 @@ impl TestCluster {
         cluster
     }
 
-    /// A server's folder. A test that waits for the server's end, or needs it otherwise than usual, also begins it so.
+    /// A handle to a server's folder. A test can also start the server through it, to await its
+    /// exit or to run it specially.
     pub fn server(&self, name: &str) -> Server {
         Server::of(&self.dir(), name)
     }
 
-    /// Runs `chatty-server`, however it ends.
+    /// Runs `chatty-server`, whether or not it succeeds.
     pub fn operate(&self, arguments: &[&str]) -> Output {
         Command::new(programs().join("chatty-server"))
             .args(arguments)
@@ -209,11 +212,10 @@ impl TestCluster {
             .expect("chatty-server runs")
     }
 
-    /// Runs a command of `chatty-server` on a server's configuration; gives its standard output, or
-    /// what it said on standard error if it failed.
+    /// Runs a `chatty-server` command on a server's configuration and returns its standard output.
     ///
     /// # Errors
-    /// It ended with another code than 0.
+    /// Its standard error, if the exit code is not 0.
     pub fn operate_on(
         &self,
         server: &str,
@@ -238,7 +240,7 @@ impl TestCluster {
         log
     }
 
-    /// Waits until a line of a server's log fits.
+    /// Waits until a line of a server's log matches.
     #[track_caller]
     pub fn logs(&self, server: &str, what: &str, fits: impl Fn(&str) -> bool) {
         if let Err(why) = self.server(server).logs(what, fits) {
@@ -257,7 +259,8 @@ impl TestCluster {
         *found.first().unwrap_or_else(|| panic!("{server} does not run"))
     }
 
-    /// Sends the server's process a signal, at this very moment. When one is told to stand still, all of it does.
+    /// Sends a signal to the server's process immediately. For SIGSTOP, waits until all its threads
+    /// have stopped.
     #[track_caller]
     pub fn signal(&self, server: &str, signal: Signal) {
         let pid = self.pid(server);
@@ -274,7 +277,7 @@ impl TestCluster {
         }
     }
 
-    /// Somebody with a client of this cluster.
+    /// A test user of this cluster.
     pub fn person(&self, nick: &str) -> Person {
         Person::new(&self.folder, &self.dir().to_string_lossy(), nick)
     }
@@ -339,10 +342,10 @@ impl TestCluster {
         self.person("reader").on(server).ok(&["history", room, "--last", "1000000"])
     }
 
-    /// Waits until all show the same, then gives the one history of a room that every server has.
+    /// Waits for convergence and returns a room's history, which must be the same on every server.
     ///
     /// # Panics
-    /// If two servers have it differently.
+    /// If two servers differ.
     #[track_caller]
     pub fn one_history(&self, room: &str) -> Vec<Value> {
         self.wait_converged();

@@ -1,11 +1,11 @@
-//! The commands that the documentation tells people to type.
+//! Extracts the commands that the documentation tells users to type.
 
 /// A fenced block of a Markdown file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Block {
-    /// What stands behind the opening fence: `sh`, `ini`, `sh at=10.0.0.1`.
+    /// The info string after the opening fence, such as `sh`, `ini` or `sh at=10.0.0.1`.
     pub info: String,
-    /// What stands inside.
+    /// The block's contents.
     pub code: String,
 }
 

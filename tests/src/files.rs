@@ -1,4 +1,4 @@
-//! What servers, clients and developers have put into a folder.
+//! Lists the files in a folder.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,10 +1,11 @@
-//! Drives chatty as its users do: `chatty-server up` and `scripts/cluster` for servers, the `chatty`
-//! program for clients, each a process of its own.
+//! The end-to-end test harness. It drives chatty as its users do, with `chatty-server up` and
+//! `scripts/cluster` for servers and the `chatty` program for clients, each in its own process.
 //!
-//! [`TestCluster`] has a folder and ports of its own, and leaves nothing running. A [`Server`] is one that a test
-//! begins and ends itself. [`Person`] is somebody with a client: commands, a [`Tail`] that shows a room, a [`Flow`]
-//! that sends line after line, a [`Terminal`] with the session in it, a [`Browser`] with the page. Nothing here waits
-//! for time to pass: [`eventually`] waits for a fact, with a bound that only a failure reaches.
+//! A [`TestCluster`] has its own folder and ports and leaves nothing running. A [`Server`] is
+//! started and stopped by the test itself. A [`TestUser`] runs commands, a [`Tail`] that follows a
+//! room, a [`StreamSender`] that sends line after line, an interactive [`Terminal`], or the web app
+//! in a [`Browser`]. Nothing here sleeps for a fixed time: [`eventually`] waits for a condition,
+//! with a timeout that only a failure reaches.
 
 mod browser;
 mod client;

@@ -1,4 +1,4 @@
-//! People who talk at every server while something happens to these.
+//! Generates message load at every server while a test disrupts them.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use crate::client::Flow;
 use crate::cluster::TestCluster;
 
-/// Sends 200 lines a second, from all in turn. No two are the same.
+/// Sends 200 distinct messages a second, round-robin across the servers.
 #[derive(Debug)]
 pub struct Load {
     /// The sender at each server.
@@ -15,7 +15,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Nothing is sent yet.
+    /// Starts the senders without sending anything yet.
     pub fn begin(cluster: &TestCluster, room: &str) -> Self {
         let sender = |s: &String| cluster.person(&format!("sender-{s}")).on(s).flow(room);
         Self { flows: cluster.names().iter().map(sender).collect(), sent: 0 }
@@ -36,10 +36,10 @@ impl Load {
         }
     }
 
-    /// Ends the senders; gives what was sent and when.
+    /// Stops the senders and returns what was sent and when.
     ///
     /// # Panics
-    /// If a line was not acknowledged.
+    /// If a message was not acknowledged.
     #[track_caller]
     pub fn finish(&mut self) -> BTreeMap<String, Instant> {
         let mut sent = BTreeMap::new();

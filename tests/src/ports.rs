@@ -1,17 +1,18 @@
-//! Ports for one test, while others look for theirs. The tests of `chatty-server` have this file as well.
+//! Reserves ports for one test among concurrent ones. The tests of `chatty-server` also include
+//! this file.
 
 use std::fs::{File, OpenOptions};
 use std::net::{TcpListener, UdpSocket};
 use std::path::PathBuf;
 
-/// Ports in a row for one cluster.
+/// The number of consecutive ports for one cluster.
 const IN_A_ROW: u16 = 10;
-/// Below the range that kernels give to sockets that ask for any port (32768 on).
+/// The first port. All are below the kernel's ephemeral range, which starts at 32768.
 const FIRST: u16 = 20_000;
 const ROWS: u16 = 1_200;
 
-/// Ten ports on 127.0.0.1 that are free for servers and their pages, held against other tests by a
-/// locked file. The lock goes with the process, however it ends.
+/// Ten free ports on 127.0.0.1 for servers and their web apps, reserved by a file lock. The lock is
+/// released when the process exits, however it ends.
 #[derive(Debug)]
 pub struct Ports {
     base: u16,
@@ -49,7 +50,7 @@ impl Ports {
     }
 }
 
-/// The same for all tests of this user, wherever else they keep their files.
+/// The lock folder, shared by all tests of this user regardless of their temporary folder.
 fn lock_folder() -> PathBuf {
     let folder = PathBuf::from(format!("/tmp/chatty-test-ports-{}", nix::unistd::getuid()));
     std::fs::create_dir_all(&folder).expect("a folder for locks");

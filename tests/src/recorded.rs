@@ -21,47 +21,48 @@ use std::time::{Duration, Instant};
 use crate::cluster::repository;
 use crate::wait::{SHORT, eventually};
 
-/// A new screen is kept once nothing has changed on it for this long, since nobody knows yet what will be on it.
+/// A new snapshot is saved once the screen has been unchanged for this long, since its expected
+/// content is not known yet.
 const STILL: Duration = Duration::from_millis(2500);
 
-/// One step: see the module.
+/// One step of a recording. See the module documentation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Step {
-    /// Somebody joins a room.
+    /// A user joins a room.
     Joins {
-        /// His nick.
+        /// The user's nick.
         who: String,
-        /// Its name.
+        /// The room's name.
         room: String,
     },
-    /// Somebody says something.
+    /// A user sends a message.
     Says {
-        /// His nick.
+        /// The user's nick.
         who: String,
-        /// A room, or `@` and somebody's nick.
+        /// A room, or `@` and a nick.
         to: String,
-        /// What.
+        /// The text.
         text: String,
     },
-    /// The face is opened for somebody.
+    /// The front end is opened for a user.
     Opens {
-        /// His nick.
+        /// The user's nick.
         who: String,
-        /// The server he begins with.
+        /// The server that they start with.
         server: String,
     },
-    /// The person before the face types this and presses Enter.
+    /// The front end's user types this and presses Enter.
     Types(String),
-    /// He presses this key.
+    /// The front end's user presses this key.
     Presses(String),
-    /// The face shows what is kept under this name.
+    /// The front end must show the snapshot with this name.
     See(String),
     /// A server is killed.
     Kill(String),
 }
 
 impl Step {
-    /// Reads a line; `None` if it is no step.
+    /// Parses a line. Returns `None` if it is not a step.
     fn read(line: &str) -> Option<Self> {
         let owned = str::to_owned;
         if let Some((who, text)) = line.split_once(": ") {
@@ -92,10 +93,10 @@ fn kept(name: &str) -> PathBuf {
     repository().join("tests/recorded").join(format!("{name}.txt"))
 }
 
-/// The steps of a recording.
+/// Loads the steps of a recording.
 ///
 /// # Panics
-/// If it is not there, or a line of it is no step.
+/// If it is missing or a line is not a step.
 #[track_caller]
 pub fn recorded(name: &str) -> Vec<Step> {
     let text = std::fs::read_to_string(kept(name)).expect("a recording");
@@ -104,10 +105,10 @@ pub fn recorded(name: &str) -> Vec<Step> {
     lines.map(read).collect()
 }
 
-/// Waits until a screen is as it is kept under this name; see the module.
+/// Waits until the screen matches the named snapshot. See the module documentation.
 ///
 /// # Panics
-/// If it does not become so: shows both.
+/// If it never does. The message shows both.
 #[track_caller]
 pub fn shows_as_kept(name: &str, look: impl Fn() -> String) {
     let (file, look) = (kept(name), || timeless(&look()));
@@ -129,11 +130,11 @@ pub fn shows_as_kept(name: &str, look: impl Fn() -> String) {
     });
 }
 
-/// What a screen that is kept tells, however it is laid out: its columns one below the other, without keys, hours,
-/// days and the help. A page tells the same.
+/// A snapshot's content, independent of layout: its columns one after another, without keys, times,
+/// dates and help. The web app reports the same text.
 ///
 /// # Panics
-/// If there is no such screen.
+/// If there is no such snapshot.
 #[track_caller]
 pub fn told(name: &str) -> String {
     told_by(&std::fs::read_to_string(kept(name)).expect("a screen"))
@@ -160,7 +161,7 @@ fn told_by(screen: &str) -> String {
     columns.join("\n")
 }
 
-/// The screen without what is another one each time: hours, days, and the server that one moves to.
+/// Removes what varies between runs: times, dates and the server failed over to.
 fn timeless(screen: &str) -> String {
     let is_time = |word: &str| {
         let digit = |c: char| if c.is_ascii_digit() { 'n' } else { c };
@@ -169,7 +170,7 @@ fn timeless(screen: &str) -> String {
     let row = |row: &str| {
         let parts: Vec<String> = row.split('│').map(without_day).collect();
         let row = parts.join("│");
-        // One blank apart, so that all of them stay.
+        // Split on single spaces, so that all of them are preserved.
         let words = row.split(' ').map(|word| if is_time(word) { "--:--" } else { word });
         let mut row = words.collect::<Vec<_>>().join(" ");
         for server in ["s1", "s2", "s3"] {
@@ -180,8 +181,8 @@ fn timeless(screen: &str) -> String {
     screen.lines().map(row).collect()
 }
 
-/// A part of a row with `a day` in the place of `Friday, 18 December`. That stands in the middle, so the blanks
-/// around it are others each time, too.
+/// Replaces a date such as `Friday, 18 December` with `a day`. Dates are centred, so the
+/// surrounding spaces vary too.
 fn without_day(part: &str) -> String {
     let Some((before, after)) = part.split_once("day, ") else { return part.to_owned() };
     let (day, month) = after.split_once(' ').unwrap_or_default();
@@ -210,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_screen_is_compared_without_its_hours_and_days() {
+    fn normalize_removes_times_and_dates() {
         let screen = " ann  s2 ◉ ●  │    Friday, 18 December, the beginning   │ here\n  \
                       1 lobby      │ 16:02  bob  at 7:30, or Monday, I think  │ bob";
         let timeless_screen = " ann  s? ◉ ●  │ a day, the beginning │ here\n  \
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_screen_is_told_without_its_columns() {
+    fn screen_text_flattens_columns() {
         let screen = " ann  s? ◉ ○  │ tea              │ here\n\
                       \u{20}             │ a day, the beginning │ ann  you\n \
                       1 tea        1 │ ─────── new ──   │ away\n \

@@ -1,4 +1,5 @@
-//! Earlier versions, as `tests/released.sh` kept them: the released programs, and what each left on disks.
+//! Earlier versions as recorded by `tests/released.sh`: the released programs, and the data that
+//! each wrote.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -8,7 +9,7 @@ use serde_json::Value;
 use crate::cluster::{TestCluster, repository};
 use crate::server::Server;
 
-/// The ports in what is kept, from this one on.
+/// The first port used in the recorded data.
 const BASE_PORT: u16 = 7900;
 const SERVERS: u16 = 3;
 
@@ -33,7 +34,7 @@ impl Release {
         }
     }
 
-    /// What its programs wrote in the scene `data`.
+    /// What its programs wrote in the `data` scenario.
     pub const fn data(self) -> Kept {
         match self {
             Self::First => Kept::Release,
@@ -41,7 +42,8 @@ impl Release {
         }
     }
 
-    /// Unpacks its programs below `folder`, and returns their folder. Where they can't run, says so and returns `None`.
+    /// Unpacks its programs below `folder` and returns their folder. Where they can't run, prints a
+    /// notice and returns `None`.
     pub fn programs(self, folder: &Path) -> Option<PathBuf> {
         if !cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
             eprintln!("not run here: the released programs are for Linux with glibc on x86_64");
@@ -53,7 +55,7 @@ impl Release {
     }
 }
 
-/// A scene of `tests/released.sh`, as an earlier version played it.
+/// The data that an earlier version wrote in a scenario of `tests/released.sh`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kept {
     /// Rooms, messages, accounts, an outbox and a backup, written by the first release.
@@ -81,24 +83,24 @@ impl Kept {
     }
 }
 
-/// What the programs were asked then, by whom, and what they answered.
+/// A command that was run against the earlier version, with its user and output.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Told {
     /// The nick.
     pub who: String,
-    /// The command's words.
+    /// The command's arguments.
     pub asks: Vec<String>,
-    /// The objects that they printed, with all their keys.
+    /// The objects that it printed, with all their keys.
     pub told: Vec<Value>,
-    /// If they refused it, some words of the reason.
+    /// Part of the reason, if it was rejected.
     pub refused: Option<String>,
 }
 
 impl Told {
-    /// All that was asked of the cluster that [`TestCluster::kept`] gives.
+    /// All commands recorded for the cluster that [`TestCluster::from_fixture`] returns.
     ///
     /// # Panics
-    /// If the listing is not as it was written.
+    /// If the listing is malformed.
     pub fn of(left: Kept) -> Vec<Self> {
         let listing =
             std::fs::read_to_string(kept(&format!("{}.jsonl", left.stem()))).expect("a listing");
@@ -140,8 +142,8 @@ pub fn released_programs(folder: &Path) -> Option<PathBuf> {
 }
 
 impl TestCluster {
-    /// Three servers that an earlier version has stopped, with the accounts of their people. They have
-    /// ports of this test, and certificates of today: the old ones were good for 90 days.
+    /// Three stopped servers of an earlier version, with their users' accounts. They get this
+    /// test's ports and fresh certificates, since the old ones were valid for only 90 days.
     #[track_caller]
     pub fn kept(left: Kept) -> Self {
         let cluster = Self::down(SERVERS.into());
@@ -163,7 +165,7 @@ impl TestCluster {
         cluster
     }
 
-    /// Makes this cluster, and runs its servers, with the programs in that folder.
+    /// Creates this cluster and runs its servers with the programs in this folder.
     #[track_caller]
     pub fn start_all_of(&self, programs: &Path) -> Vec<Server> {
         let (servers, port) = (self.names().len().to_string(), self.base_port().to_string());

@@ -1,4 +1,4 @@
-//! One server: its folder, and its process while we run it.
+//! One server: its folder, and its process while the test runs it.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::process::ExitStatusExt as _;
@@ -13,22 +13,23 @@ use crate::cluster::programs;
 use crate::system::{at, pid_of};
 use crate::wait::{LONG, until};
 
-/// A server that is asked to stop has ended within this.
+/// The time limit for a server to exit after it is asked to stop.
 const STOP_MAX: Duration = Duration::from_secs(15);
 
-/// A server. Its process ends when this is dropped, and with the process that began it.
+/// A server. Its process ends when this is dropped or when the test process exits.
 ///
-/// One that `chatty-server up` or `scripts/cluster` started is not our child, and goes on without us. Of that, this has
-/// only the folder; [`TestCluster`](crate::TestCluster) finds the process by its command line.
+/// A server started by `chatty-server up` or `scripts/cluster` is not a child process and outlives
+/// the test process. For those, this type has only the folder, and
+/// [`TestCluster`](crate::TestCluster) finds the process by its command line.
 #[derive(Debug)]
 pub struct Server {
     home: PathBuf,
     log_file: PathBuf,
     programs: PathBuf,
-    /// Runs the program whose name and arguments follow.
+    /// A wrapper command that runs the program given as its arguments.
     around: Command,
     process: Option<Child>,
-    /// How long its log was before that process.
+    /// The length of its log before the current process started.
     logged: usize,
 }
 
@@ -44,28 +45,29 @@ impl Server {
         Self { home, log_file, programs, around: Command::new("env"), process: None, logged: 0 }
     }
 
-    /// The same, run by the `chatty-server` in that folder.
+    /// Runs the server with the `chatty-server` in this folder.
     #[must_use]
     pub fn with(mut self, programs: &Path) -> Self {
         self.programs = programs.into();
         self
     }
 
-    /// The same, inside a command that runs another one: on a machine of its own, or recorded.
+    /// Runs the server inside a wrapper command, such as one that enters a virtual host or traces
+    /// it.
     #[must_use]
     pub fn inside(mut self, command: Command) -> Self {
         self.around = command;
         self
     }
 
-    /// The same, with its log there.
+    /// Writes the server's log to this file.
     #[must_use]
     pub fn logging_to(mut self, file: PathBuf) -> Self {
         self.log_file = file;
         self
     }
 
-    /// What its folder is called: the server's name, unless it is a copy.
+    /// The name of its folder, which is the server's name unless it is a copy.
     pub fn name(&self) -> &str {
         self.home.file_name().and_then(|name| name.to_str()).unwrap_or_default()
     }
@@ -75,7 +77,7 @@ impl Server {
         &self.home
     }
 
-    /// Its data.
+    /// Its data folder.
     pub fn data(&self) -> PathBuf {
         self.home.join("data")
     }
@@ -85,10 +87,10 @@ impl Server {
         self.home.join("server.toml")
     }
 
-    /// Puts other words into its configuration.
+    /// Replaces text in its configuration.
     ///
     /// # Errors
-    /// That those are not there, or what the system says.
+    /// The text is not there, or an I/O error occurred.
     pub fn change(&self, from: &str, to: &str) -> Result<(), String> {
         let file = self.config();
         let text = fs::read_to_string(&file).map_err(at(&file))?;
@@ -104,32 +106,32 @@ impl Server {
         String::from_utf8_lossy(&fs::read(&self.log_file).unwrap_or_default()).into_owned()
     }
 
-    /// The same since its process began.
+    /// What its current process has logged.
     fn said(&self) -> String {
         self.log().get(self.logged..).unwrap_or_default().into()
     }
 
-    /// The last lines of that.
+    /// The last lines that its current process has logged.
     pub fn last_words(&self, lines: usize) -> String {
         let said = self.said();
         let all: Vec<&str> = said.lines().collect();
         all[all.len().saturating_sub(lines)..].join("\n")
     }
 
-    /// Waits until a line that its process has logged fits.
+    /// Waits until its process logs a matching line.
     ///
     /// # Errors
-    /// That none does.
+    /// No line matches in time.
     pub fn logs(&self, what: &str, fits: impl Fn(&str) -> bool) -> Result<(), String> {
         until(&format!("{} logs {what}", self.name()), LONG, || {
             if self.said().lines().any(&fits) { Ok(()) } else { Err(self.last_words(100)) }
         })
     }
 
-    /// Begins its process, with that in the environment of the server alone.
+    /// Starts its process. `environment` applies only to the server, not to the wrapper.
     ///
     /// # Errors
-    /// What the system says, or that it runs.
+    /// It is already running or cannot be spawned.
     pub fn begin(&mut self, environment: &[(&str, String)]) -> Result<(), String> {
         if self.process.is_some() {
             return Err(format!("{} runs already", self.name()));
@@ -149,10 +151,10 @@ impl Server {
         Ok(())
     }
 
-    /// The same with its process begun, for a test.
+    /// Starts its process and returns the server.
     ///
     /// # Panics
-    /// If it cannot be.
+    /// If it cannot be started.
     #[must_use]
     #[track_caller]
     pub fn begun(mut self, environment: &[(&str, String)]) -> Self {
@@ -160,12 +162,13 @@ impl Server {
         self
     }
 
-    /// Waits until it takes connections, which is the last that it says of its start.
+    /// Waits until it accepts connections, which is its last startup message.
     ///
     /// # Errors
-    /// That it does not, or has ended.
+    /// It does not in time, or it has exited.
     pub fn listens(&mut self, within: Duration) -> Result<(), String> {
-        // `s1 listens on 127.0.0.1:7400`; of others it may say that nobody does.
+        // Match `s1 listens on 127.0.0.1:7400`, but not reports that nobody listens at a peer's
+        // address.
         let says_so = |line: &str| line.split(' ').nth(1) == Some("listens");
         until(&format!("{} listens", self.name()), within, || {
             let is_decided = self.lives().is_err() || self.said().lines().any(says_so);
@@ -174,56 +177,56 @@ impl Server {
         self.lives()
     }
 
-    /// Nobody ended it, so it runs.
+    /// Checks that its process is still running.
     ///
     /// # Errors
-    /// That it does not.
+    /// It has exited.
     pub fn lives(&mut self) -> Result<(), String> {
         let Some(how) = self.exit()? else { return Ok(()) };
         Err(format!("{} ended by itself, {how}: {}", self.name(), self.last_words(5)))
     }
 
-    /// How its process ended, if it has.
+    /// Its exit status, if it has exited.
     ///
     /// # Errors
-    /// That there was none.
+    /// It was not started.
     pub fn exit(&mut self) -> Result<Option<ExitStatus>, String> {
         let name = self.name().to_owned();
         let child = self.process.as_mut().ok_or_else(|| format!("{name} was not started"))?;
         child.try_wait().map_err(|error| format!("{name}: {error}"))
     }
 
-    /// Its process.
+    /// Its process id.
     ///
     /// # Errors
-    /// That it does not run.
+    /// It is not running.
     pub fn pid(&mut self) -> Result<Pid, String> {
-        // Another process may have the number of one that has ended.
+        // The id of an exited process may have been reused.
         self.lives()?;
         pid_of(self.process.as_ref().ok_or("it does not run")?)
     }
 
-    /// Sends it a signal at this very moment.
+    /// Sends it a signal immediately.
     ///
     /// # Errors
-    /// That it is not there.
+    /// It is not running.
     pub fn signal(&mut self, signal: Signal) -> Result<(), String> {
         kill(self.pid()?, signal).map_err(|error| format!("{signal} to {}: {error}", self.name()))
     }
 
-    /// Kills it, and waits for its end.
+    /// Kills it and waits until it has exited.
     ///
     /// # Errors
-    /// That it ended otherwise.
+    /// It exited for another reason.
     pub fn kill(&mut self) -> Result<(), String> {
         self.signal(Signal::SIGKILL)?;
         self.is_killed()
     }
 
-    /// Sees that it is dead by SIGKILL, which it was sent.
+    /// Waits until it has died from a SIGKILL that was already sent.
     ///
     /// # Errors
-    /// That it ended otherwise.
+    /// It exited for another reason.
     pub fn is_killed(&mut self) -> Result<(), String> {
         let status = self.wait()?;
         if status.signal() == Some(Signal::SIGKILL as i32) {
@@ -232,19 +235,19 @@ impl Server {
         Err(format!("{} was killed, and it ended with {status}", self.name()))
     }
 
-    /// Asks it to stop, and waits for its end.
+    /// Asks it to stop and waits until it has exited.
     ///
     /// # Errors
-    /// That it does not end, or not well.
+    /// It does not exit, or exits with an error.
     pub fn stop(&mut self) -> Result<(), String> {
         self.signal(Signal::SIGTERM)?;
         self.has_stopped()
     }
 
-    /// Waits for the end of one that is about to stop.
+    /// Waits until a stopping server has exited.
     ///
     /// # Errors
-    /// That it does not end, or not well.
+    /// It does not exit, or exits with an error.
     pub fn has_stopped(&mut self) -> Result<(), String> {
         until(&format!("{} has stopped", self.name()), STOP_MAX, || {
             self.exit()?.map(drop).ok_or_else(|| "it runs".into())
@@ -257,10 +260,10 @@ impl Server {
         Err(format!("{} was asked to stop and ended with {status}: {words}", self.name()))
     }
 
-    /// Waits until it has ended, however.
+    /// Waits until it has exited, with any status.
     ///
     /// # Errors
-    /// That it does not run.
+    /// It is not running.
     pub fn wait(&mut self) -> Result<ExitStatus, String> {
         let child = self.process.take();
         let mut child = child.ok_or_else(|| format!("{} does not run", self.name()))?;
@@ -270,7 +273,7 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // One that does not run, or has ended already, is what is wanted.
+        // Errors mean that it is not running, which is the goal.
         let _ = self.signal(Signal::SIGKILL);
         let _ = self.wait();
     }

@@ -1,4 +1,4 @@
-//! Commands of the system.
+//! Helpers for running system commands.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -7,10 +7,10 @@ use std::process::{Child, Command, Stdio};
 
 use nix::unistd::Pid;
 
-/// Runs a command; gives its standard output.
+/// Runs a command and returns its standard output.
 ///
 /// # Errors
-/// That it failed, with what it said.
+/// It failed. The message includes its standard error.
 pub fn output(command: &mut Command) -> Result<String, String> {
     let done = command.stdin(Stdio::null()).output();
     let done = done.map_err(|error| format!("{command:?}: {error}"))?;
@@ -20,24 +20,24 @@ pub fn output(command: &mut Command) -> Result<String, String> {
     Err(format!("{command:?}: {}", String::from_utf8_lossy(&done.stderr).trim()))
 }
 
-/// Runs a command whose output is of no interest.
+/// Runs a command and discards its output.
 ///
 /// # Errors
-/// That it failed, with what it said.
+/// It failed. The message includes its standard error.
 pub fn succeed(command: &mut Command) -> Result<(), String> {
     output(command).map(drop)
 }
 
-/// Runs a command of words without spaces in them.
+/// Runs a command line whose arguments contain no spaces.
 ///
 /// # Errors
-/// That it failed, with what it said.
+/// It failed. The message includes its standard error.
 pub fn run(words: &str) -> Result<(), String> {
     let mut words = words.split(' ').map(OsStr::new);
     succeed(Command::new(words.next().unwrap_or_default()).args(words))
 }
 
-/// Has a command that runs others run this one, with what is in its environment.
+/// Makes the wrapper `outer` run `inner`, with `inner`'s environment.
 pub fn inside(mut outer: Command, inner: &Command) -> Command {
     outer.arg(inner.get_program()).args(inner.get_args());
     for (name, value) in inner.get_envs() {
@@ -49,11 +49,11 @@ pub fn inside(mut outer: Command, inner: &Command) -> Command {
     outer
 }
 
-/// The process of a program of ours that was begun, perhaps by `strace`: that runs it as a child, and none of ours has
-/// children.
+/// The process id of one of our programs. If it was started by `strace`, that is the child process.
+/// Our programs have no children of their own.
 ///
 /// # Errors
-/// That there is none.
+/// There is no such process.
 pub fn pid_of(begun: &Child) -> Result<Pid, String> {
     let begun = begun.id().to_string();
     let children = fs::read_to_string(format!("/proc/{begun}/task/{begun}/children"));
@@ -62,15 +62,15 @@ pub fn pid_of(begun: &Child) -> Result<Pid, String> {
     pid.parse::<i32>().map(Pid::from_raw).map_err(|error| format!("{pid}: {error}"))
 }
 
-/// Copies a folder with everything in it.
+/// Copies a folder recursively.
 ///
 /// # Errors
-/// What `cp` said.
+/// `cp` failed.
 pub fn copy_folder(from: &Path, to: &Path) -> Result<(), String> {
     succeed(Command::new("cp").arg("-a").args([from, to]))
 }
 
-/// An error of a file, with its name.
+/// Prefixes an error with a file's path.
 pub fn at<E: std::fmt::Display>(path: &Path) -> impl FnOnce(E) -> String {
     let path = path.display().to_string();
     move |error| format!("{path}: {error}")

@@ -1,4 +1,4 @@
-//! A person at a terminal: `chatty` without a command, in a window of tmux(1), which knows as text what he sees.
+//! Runs the interactive `chatty` in a tmux(1) window, whose screen can be read as text.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -13,11 +13,11 @@ use crate::client::Person;
 use crate::system::inside;
 use crate::wait::{LONG, SHORT, eventually};
 
-/// Columns and rows of a window at first.
+/// The initial columns and rows of a window.
 const SIZE: [&str; 2] = ["112", "24"];
 
-/// What runs in the window: the program, and around it what state the terminal is in. A signal ends the
-/// program alone, and what it leaves stays to be read.
+/// The script in the window, which prints the terminal's state before and after the program. A
+/// signal ends only the program, and its output stays readable.
 const SHELL: &str = r#"
 trap : INT TERM HUP
 echo "state $(stty -g)"
@@ -27,7 +27,8 @@ echo "state $(stty -g)"
 exec cat >/dev/null
 "#;
 
-/// The same in a shell that can stop a program. Then it reads a line itself, and has the program go on.
+/// The same script with job control. When the program is suspended, the shell reads a line and
+/// resumes it.
 const SHELL_WITH_JOBS: &str = r#"
 set -m
 state=$(stty -g)
@@ -42,17 +43,17 @@ echo "state $(stty -g)"
 exec cat >/dev/null
 "#;
 
-/// Whether there is a second screen, a cursor, line breaks, and clicks told to a program: what a shell leaves
-/// and wants.
+/// The terminal modes that a program must restore: alternate screen, cursor, line wrapping and
+/// mouse reporting.
 const MODES: &str = "#{alternate_on} #{cursor_flag} #{wrap_flag} #{mouse_any_flag}";
 const MODES_OF_A_SHELL: &str = "0 1 1 0";
-/// Whether the bell has rung. As no client is attached, nobody has looked since.
+/// Whether the bell has rung. The flag stays set because no tmux client is attached.
 const BELL: &str = "#{window_bell_flag}";
 
-/// A window with a session in it; dropped, both are gone.
+/// A tmux window with a `chatty` session. Dropping it ends both.
 #[derive(Debug)]
 pub struct Terminal {
-    /// The name of its own tmux server, and the file by which that is reached.
+    /// The name of its own tmux server, and that server's socket.
     server: String,
     socket: PathBuf,
     /// The file with all that was written to the window so far.
@@ -62,19 +63,20 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Opens a window with this person's session.
+    /// Opens a window with this user's session.
     #[track_caller]
     pub fn start(person: &Person) -> Self {
         Self::run(&person.command(&[]))
     }
 
-    /// The same with options or variables of its own.
+    /// Opens a window that runs this command.
     #[track_caller]
     pub fn run(client: &Command) -> Self {
         Self::run_in(SHELL, client)
     }
 
-    /// The same in a shell that gets the terminal when the program is stopped, reads a line, and has it go on.
+    /// Opens a window with a job-control shell, which reads a line when the program is suspended
+    /// and then resumes it.
     #[track_caller]
     pub fn with_jobs(person: &Person) -> Self {
         Self::run_in(SHELL_WITH_JOBS, &person.command(&[]))
@@ -90,7 +92,7 @@ impl Terminal {
         tmux.args(["-L", &server, "-f", "/dev/null"]);
         tmux.args(["new-session", "-d", "-x", columns, "-y", rows]);
         tmux.args(["-P", "-F", "#{pane_pid} #{socket_path}", "sh", "-c", shell, "sh"]);
-        // They are of the terminal in which the tests run.
+        // These describe the terminal that the tests run in.
         for name in ["TMUX", "NO_COLOR", "COLORFGBG"] {
             tmux.env_remove(name);
         }
@@ -105,7 +107,7 @@ impl Terminal {
         window
     }
 
-    /// Asks the tmux server something, with `input` on its standard input.
+    /// Runs a tmux command with `input` on its standard input.
     #[track_caller]
     fn tmux(&self, arguments: &[&str], input: &str) -> String {
         let mut tmux = Command::new("tmux")
@@ -116,7 +118,7 @@ impl Terminal {
             .stderr(Stdio::piped())
             .spawn()
             .expect("tmux is there");
-        // Dropped at once, so that it ends.
+        // The pipe is dropped immediately, which ends the input.
         let written = tmux.stdin.take().expect("a pipe").write_all(input.as_bytes());
         let done = tmux.wait_with_output().expect("our child");
         assert!(done.status.success(), "tmux {arguments:?}: {done:?}");
@@ -127,7 +129,7 @@ impl Terminal {
     /// Types a text.
     #[track_caller]
     pub fn types(&self, text: &str) {
-        // At the end of a word it would end tmux's command.
+        // A trailing semicolon would end tmux's command.
         let text = match text.strip_suffix(';') {
             Some(text) => format!("{text}\\;"),
             None => text.to_owned(),
@@ -148,7 +150,7 @@ impl Terminal {
         self.press("Enter");
     }
 
-    /// Pastes a text as terminals do, marked as such if the program wants that.
+    /// Pastes a text, with bracketed paste if the program has enabled it.
     #[track_caller]
     pub fn pastes(&self, text: &str) {
         self.tmux(&["load-buffer", "-"], text);
@@ -161,7 +163,7 @@ impl Terminal {
         self.tmux(&["capture-pane", "-p"], "")
     }
 
-    /// The same with the sequences that colour it.
+    /// The screen with its colour escape sequences.
     #[track_caller]
     pub fn painted(&self) -> String {
         self.tmux(&["capture-pane", "-p", "-e"], "")
@@ -179,10 +181,11 @@ impl Terminal {
         self.looks(&format!("{unwanted:?} is not shown"), |screen| !screen.contains(unwanted));
     }
 
-    /// Waits until the list tells what is new in a conversation: `12`, `@2` if somebody calls, or nothing.
+    /// Waits until the room list shows this unread marker for a conversation: `12`, `@2` for
+    /// mentions, or nothing.
     #[track_caller]
     pub fn has_news(&self, conversation: &str, wanted: &str) {
-        // `2 galley   @1 │`: the key, the name, the news.
+        // `2 galley   @1 │`: the key, the name and the unread marker.
         let tells = |row: &str| {
             let mut words = row.split('│').next().unwrap_or_default().split_whitespace().skip(1);
             words.next() == Some(conversation) && words.eq(wanted.split_whitespace())
@@ -191,7 +194,7 @@ impl Terminal {
         self.looks(&what, |screen| screen.lines().any(tells));
     }
 
-    /// Waits until the screen fits. It is looked at again only once something was written to it.
+    /// Waits until `fits` accepts the screen. It is checked again only after new output.
     #[track_caller]
     pub fn looks(&self, what: &str, fits: impl Fn(&str) -> bool) {
         self.until(what, LONG, || {
@@ -200,7 +203,8 @@ impl Terminal {
         });
     }
 
-    /// Looks until there is an answer. Each look starts a program, so there is none while nothing is written.
+    /// Polls until there is a result. Each poll starts a program, so it is skipped while there is
+    /// no new output.
     #[track_caller]
     fn until<T>(
         &self,
@@ -208,10 +212,10 @@ impl Terminal {
         within: Duration,
         mut look: impl FnMut() -> Result<T, String>,
     ) -> T {
-        // How much was written before the last look, and why that gave no answer.
+        // How much output there was before the last poll, and why that poll failed.
         let mut last: Option<(u64, String)> = None;
         eventually(what, within, || {
-            // The file has it once it is on the screen, never before: nothing is overlooked.
+            // Output reaches the file only after it is on the screen, so nothing is missed.
             let written = std::fs::metadata(&self.written).map_or(0, |file| file.len());
             if let Some((before, why)) = &last
                 && *before == written
@@ -249,7 +253,8 @@ impl Terminal {
         killpg(self.group, signal).expect("the program runs");
     }
 
-    /// Waits for the end; the exit code must be 0, and the terminal as it was.
+    /// Waits for the program to exit, and asserts that the exit code is 0 and the terminal was
+    /// restored.
     #[track_caller]
     pub fn ends_cleanly(self) {
         let left = self.until("the session ends", SHORT, || {

@@ -1,22 +1,23 @@
-//! Waiting for facts.
+//! Polling for conditions.
 
 use std::time::{Duration, Instant};
 
 /// Far longer than anything here takes on a busy machine.
 pub const LONG: Duration = Duration::from_secs(60);
-/// Time limit for what is known to come at once.
+/// The timeout for something that should happen immediately.
 pub const SHORT: Duration = Duration::from_secs(15);
 
-/// Between two questions, at least.
+/// The minimum pause between two polls.
 const PAUSE: Duration = Duration::from_millis(20);
-/// And at most: a question that took longer has waited itself, for a page to change or for a server, and not worked.
+/// The maximum pause. A poll that took longer was itself waiting, for a page or a server, rather
+/// than using the CPU.
 const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// Asks again and again until there is an answer. A question that starts a program takes time from what it waits for,
-/// so it pauses for twice as long as the last one took.
+/// Polls until there is a result. A poll that starts a program competes for CPU with what it waits
+/// for, so each pause is twice as long as the last poll took.
 ///
 /// # Errors
-/// After `within`: what did not come, and the last reason why not.
+/// After `within`: what was awaited, and the last reason why it failed.
 pub fn until<T>(
     what: &str,
     within: Duration,
@@ -35,7 +36,7 @@ pub fn until<T>(
     }
 }
 
-/// As `until`, in a test, which fails if there is no answer.
+/// Like `until`, but fails the test on a timeout.
 ///
 /// # Panics
 /// After `within`.

@@ -1,4 +1,4 @@
-//! Who may come into a room: by invitation, or after a ban.
+//! Who may join a room: private rooms and bans.
 
 use std::process::{Command, Stdio};
 
@@ -7,7 +7,7 @@ use chatty_tests::{TestCluster, programs};
 const DEN: &str = "the-den";
 
 #[test]
-fn whoever_is_let_into_a_room_by_invitation_reads_there_on_every_server() {
+fn invited_user_can_read_room_on_every_server() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     ann.say(DEN, "the plan");
@@ -25,7 +25,7 @@ fn whoever_is_let_into_a_room_by_invitation_reads_there_on_every_server() {
 }
 
 #[test]
-fn whoever_is_banned_from_a_room_is_out_on_every_server_until_that_is_lifted() {
+fn ban_applies_on_every_server_until_lifted() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     bob.say("lobby", "hello");
@@ -51,7 +51,7 @@ fn whoever_is_banned_from_a_room_is_out_on_every_server_until_that_is_lifted() {
 }
 
 #[test]
-fn whoever_is_given_a_room_says_who_writes_there() {
+fn new_room_owner_controls_who_can_post() {
     let cluster = TestCluster::up(1);
     let [ann, bob] = ["ann", "bob"].map(|nick| cluster.person(nick));
     ann.ok(&["join", DEN]);
@@ -70,8 +70,8 @@ fn whoever_is_given_a_room_says_who_writes_there() {
     ann.ok(&hello);
 }
 
-/// A server on a network of its own, and people who come `from` addresses there: by those of loopback nobody is known.
-/// What they are refused is printed.
+/// Runs a server in its own network namespace, with users that connect `from` distinct addresses.
+/// Loopback addresses don't identify users. Rejections are printed.
 const ELSEWHERE: &str = r#"
 set -euo pipefail
 ip link set lo up
@@ -85,7 +85,7 @@ from() { # ADDRESS NICK COMMAND…
 }
 "#;
 
-/// Has all that typed there; gives what was printed.
+/// Runs the shell commands in that namespace and returns their output.
 #[track_caller]
 fn types_elsewhere(lines: &str) -> String {
     let cluster = TestCluster::down(1);
@@ -105,7 +105,7 @@ fn types_elsewhere(lines: &str) -> String {
 }
 
 #[test]
-fn whoever_is_banned_does_not_come_back_with_a_new_account_from_the_same_address() {
+fn ban_applies_to_new_account_from_same_address() {
     let told = types_elsewhere(
         "
 from 10.0.0.1 ann join tea

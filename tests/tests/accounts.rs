@@ -1,4 +1,4 @@
-//! Accounts with a password, by the programs that people have.
+//! Accounts with a password, using the real programs.
 
 use std::fs;
 use std::process::{Command, Output, Stdio};
@@ -7,7 +7,7 @@ use chatty_tests::{Person, Terminal, TestCluster, programs, text};
 
 const ROOM: &str = "lobby";
 
-/// A file of a test, which holds that.
+/// Creates a test file with the given content.
 #[track_caller]
 fn file(cluster: &TestCluster, name: &str, holds: &str) -> String {
     let path = cluster.folder().join(name);
@@ -16,7 +16,7 @@ fn file(cluster: &TestCluster, name: &str, holds: &str) -> String {
 }
 
 #[test]
-fn a_person_comes_to_his_account_on_another_computer_while_a_server_is_dead() {
+fn login_on_second_device_works_while_server_is_down() {
     let cluster = TestCluster::up(3);
     let right = file(&cluster, "right", "correct horse\n");
     let wrong = file(&cluster, "wrong", "wrong horse\n");
@@ -46,7 +46,7 @@ fn a_person_comes_to_his_account_on_another_computer_while_a_server_is_dead() {
 }
 
 #[test]
-fn a_person_logs_in_at_a_server_that_hears_no_other() {
+fn login_works_on_isolated_server() {
     let cluster = TestCluster::up(3);
     let password = file(&cluster, "password", "correct horse\n");
     let ann = cluster.person("ann");
@@ -63,7 +63,7 @@ fn a_person_logs_in_at_a_server_that_hears_no_other() {
 }
 
 #[test]
-fn a_new_password_ends_what_another_computer_has_of_the_account() {
+fn password_change_logs_out_other_devices() {
     let cluster = TestCluster::up(1);
     let old = file(&cluster, "old", "correct horse\n");
     let both = file(&cluster, "both", "correct horse\nbattery staple\n");
@@ -78,7 +78,7 @@ fn a_new_password_ends_what_another_computer_has_of_the_account() {
     ann.ok(&["rooms"]);
 }
 
-/// `chatty` on a new computer, where no cluster is known.
+/// Runs `chatty` on a new computer with no known cluster.
 #[track_caller]
 fn on_new_computer(cluster: &TestCluster, arguments: &[&str]) -> Output {
     let home = cluster.folder().join("new");
@@ -94,7 +94,7 @@ fn on_new_computer(cluster: &TestCluster, arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn whoever_logged_in_by_the_url_of_a_cluster_needs_it_no_more() {
+fn cluster_url_is_remembered_after_login() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
     cluster.person("ann").ok(&["register", "--password-file", &password]);
@@ -119,7 +119,7 @@ fn on_twin(cluster: &TestCluster, person: &Person, arguments: &[&str]) -> Comman
 }
 
 #[test]
-fn computers_with_one_hostname_are_separate_devices() {
+fn computers_with_same_hostname_are_separate_devices() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
     let ann = cluster.person("ann");
@@ -138,7 +138,7 @@ fn computers_with_one_hostname_are_separate_devices() {
 }
 
 #[test]
-fn sessions_on_the_same_device_outlive_a_new_password_and_those_elsewhere_do_not() {
+fn password_change_keeps_only_sessions_on_same_device() {
     let cluster = TestCluster::up(1);
     let old = file(&cluster, "old", "correct horse\n");
     let both = file(&cluster, "both", "correct horse\nbattery staple\n");
@@ -162,7 +162,7 @@ fn sessions_on_the_same_device_outlive_a_new_password_and_those_elsewhere_do_not
 }
 
 #[test]
-fn a_password_is_accepted_however_its_accents_are_typed_and_its_spaces_count() {
+fn password_is_unicode_normalized_and_spaces_are_significant() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     assert!(ann.feed(&["register"], "cafe\u{301}\u{a0}horse ".as_bytes()).status.success());
@@ -173,7 +173,7 @@ fn a_password_is_accepted_however_its_accents_are_typed_and_its_spaces_count() {
 }
 
 #[test]
-fn a_terminal_offers_to_log_in_under_a_taken_name_and_a_script_gets_a_new_account() {
+fn taken_name_offers_login_in_terminal_and_creates_account_in_script() {
     let cluster = TestCluster::up(1);
     let password = file(&cluster, "password", "correct horse\n");
     let ann = cluster.person("ann");
@@ -194,7 +194,7 @@ fn a_terminal_offers_to_log_in_under_a_taken_name_and_a_script_gets_a_new_accoun
 }
 
 #[test]
-fn a_terminal_offers_a_guest_a_password_after_their_first_message() {
+fn terminal_offers_guest_a_password_after_first_message() {
     let cluster = TestCluster::up(1);
     let terminal = Terminal::start(&cluster.person("ann"));
     terminal.shows("Message lobby");

@@ -1,4 +1,4 @@
-//! A server's data in a file, and back.
+//! Backing up and restoring a server's data.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +14,7 @@ fn path(path: &Path) -> &str {
 }
 
 #[test]
-fn a_backup_under_load_fills_a_new_server_that_fetches_the_rest() {
+fn backup_under_load_restores_to_new_server_that_catches_up() {
     let cluster = TestCluster::up(3);
     let file = cluster.folder().join("backup");
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
@@ -49,13 +49,13 @@ fn a_backup_under_load_fills_a_new_server_that_fetches_the_rest() {
     let history = cluster.one_history(ROOM);
     let once: BTreeSet<_> = history.iter().map(text).collect();
     assert_eq!((once.len(), history.len()), (600, 600), "nothing lost, nothing twice");
-    // The old disk is fenced, the new one counts: two of three are enough again.
+    // The old disk is fenced and the new one counts, so two of three servers are a majority again.
     cluster.ok(&["stop", "s2"]);
     assert_eq!(cluster.person("ann").on("s1").say(ROOM, "one more")["level"], "replicated");
 }
 
 #[test]
-fn a_restore_that_would_harm_is_refused_and_touches_nothing() {
+fn unsafe_restore_is_rejected_without_changes() {
     let cluster = TestCluster::up(1);
     cluster.person("ann").say(ROOM, "hello");
     let file = cluster.folder().join("backup");
@@ -74,7 +74,7 @@ fn a_restore_that_would_harm_is_refused_and_touches_nothing() {
     fs::remove_dir_all(&data).expect("the disk is lost");
     let nothing = cluster.operate_on("s1", "backup", &["--out", path(&file)]).unwrap_err();
     assert!(nothing.contains("no server has run here"), "{nothing}");
-    // Its old identity: the others would count on what its old disk held.
+    // Restoring the old identity is unsafe: peers would rely on what the old disk held.
     assert!(restore(&file, &[]).contains("chatty-server reissue"));
     let whole = fs::read(&file).expect("a backup");
     let bad = cluster.folder().join("bad");
@@ -101,10 +101,10 @@ fn a_restore_that_would_harm_is_refused_and_touches_nothing() {
 }
 
 #[test]
-fn a_backup_beside_the_data_leaves_the_server_the_room_that_it_keeps_free() {
+fn backup_on_data_volume_respects_disk_reserve() {
     let cluster = TestCluster::up(1);
     cluster.person("ann").say(ROOM, "hello");
-    // As on a volume that is nearly full.
+    // Simulate a nearly full volume.
     let (usual, more) = ("# disk_reserve_mib = 256", "disk_reserve_mib = 1000000000");
     cluster.server("s1").change(usual, more).expect("it is explained there");
     let file = cluster.folder().join("backup");
@@ -118,7 +118,7 @@ fn a_backup_beside_the_data_leaves_the_server_the_room_that_it_keeps_free() {
 }
 
 #[test]
-fn what_root_does_to_the_data_of_a_stopped_server_leaves_it_to_its_user() {
+fn offline_commands_run_as_root_preserve_file_ownership() {
     if !nix::unistd::Uid::effective().is_root() {
         return; // only root can leave files that others may not write
     }
@@ -128,10 +128,10 @@ fn what_root_does_to_the_data_of_a_stopped_server_leaves_it_to_its_user() {
     let home = cluster.server("s1").home().to_owned();
     let owned = Command::new("chown").args(["-R", "nobody:", path(&home)]).status();
     assert!(owned.expect("chown runs").success());
-    // As below /var/lib: its user gets there.
+    // Make the path accessible to the server's user, as under /var/lib.
     let open = Command::new("chmod").args(["-R", "a+X", path(&cluster.dir())]).status();
     assert!(open.expect("chmod runs").success());
-    // So that the backup has files to make.
+    // Ensure that the backup has to create files.
     for file in ["lock", "db.high"] {
         fs::remove_file(home.join("data").join(file)).expect("the server left it");
     }
@@ -143,11 +143,11 @@ fn what_root_does_to_the_data_of_a_stopped_server_leaves_it_to_its_user() {
 }
 
 #[test]
-fn a_backup_on_standard_output_contains_nothing_else_and_can_be_restored() {
+fn backup_to_stdout_is_clean_and_restorable() {
     let cluster = TestCluster::up(1);
     cluster.person("ann").say(ROOM, "hello");
     let (config, file) = (cluster.server("s1").config(), cluster.folder().join("backup"));
-    // What /dev/stdout is.
+    // The target of /dev/stdout.
     let alias = cluster.folder().join("stdout");
     std::os::unix::fs::symlink("/proc/self/fd/1", &alias).expect("the folder is writable");
 

@@ -1,5 +1,5 @@
-//! People before the page, on real servers: what the terminal's tests ask of the terminal, and what only a browser
-//! can get wrong.
+//! The web app on real servers: the scenarios of the terminal tests, and problems specific to
+//! browsers.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -18,8 +18,8 @@ mod slow;
 const ROOM: &str = "lobby";
 const PASSWORD: &str = "correct horse";
 
-/// Lets a page's clocks go on an hour later, as on a laptop that wakes: that of the day, and that of the session. The
-/// page must stand still by then.
+/// Advances the page's wall clock and monotonic clock by an hour, as when a laptop resumes. The
+/// page must already be paused.
 const AN_HOUR_LATER: &str = "(() => {
     const [before, now] = [Date, performance.now.bind(performance)];
     const asleep = now() + 3000;
@@ -31,7 +31,7 @@ const AN_HOUR_LATER: &str = "(() => {
     };
 })()";
 
-/// Gives somebody's account a password, so that he comes to it in a browser.
+/// Sets a password on the user's account so that they can log in from a browser.
 #[track_caller]
 fn registers(cluster: &TestCluster, person: &Person) {
     let file = cluster.folder().join("password");
@@ -39,7 +39,7 @@ fn registers(cluster: &TestCluster, person: &Person) {
     person.ok(&["register", "--password-file", file.to_str().expect("a readable path")]);
 }
 
-/// A new link that makes an owner.
+/// Creates a new owner link.
 #[track_caller]
 fn owner_link(cluster: &TestCluster) -> String {
     let dir = cluster.dir();
@@ -47,7 +47,8 @@ fn owner_link(cluster: &TestCluster) -> String {
     String::from_utf8_lossy(&made.stdout).trim().to_owned()
 }
 
-/// What `chatty status` tells, from where the page of the cluster has it: no program is started for each question.
+/// Fetches the `chatty status` data from the dashboard's endpoint, to avoid spawning a process for
+/// every poll.
 #[track_caller]
 fn live(cluster: &TestCluster) -> Vec<Value> {
     let page = cluster.page("s1");
@@ -61,7 +62,7 @@ fn live(cluster: &TestCluster) -> Vec<Value> {
     serde_json::from_str(told).unwrap_or_else(|why| panic!("{why}: {answer}"))
 }
 
-/// Waits until the servers have no clients any more.
+/// Waits until no server has any clients.
 #[track_caller]
 fn is_missed(cluster: &TestCluster) {
     eventually("the servers miss her", LONG, || {
@@ -71,7 +72,7 @@ fn is_missed(cluster: &TestCluster) {
     });
 }
 
-/// Whether a WebSocket opens there from this tab.
+/// Tests whether this tab can open a WebSocket to `address`.
 #[track_caller]
 fn attaches(page: &Page<'_>, address: &str) -> String {
     let address = address.replacen("http", "ws", 1);
@@ -86,7 +87,7 @@ fn attaches(page: &Page<'_>, address: &str) -> String {
 }
 
 #[test]
-fn a_recorded_evening_shows_in_the_page_what_it_shows_in_the_terminal() {
+fn recorded_session_matches_in_web_app_and_terminal() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let mut face: Option<Page<'_>> = None;
@@ -113,7 +114,7 @@ fn a_recorded_evening_shows_in_the_page_what_it_shows_in_the_terminal() {
 }
 
 #[test]
-fn what_is_typed_when_the_server_dies_is_said_once_and_a_reload_without_it_loses_nothing() {
+fn message_typed_during_server_crash_is_sent_once_and_survives_reload() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let bob = cluster.person("bob").on("s2");
@@ -131,7 +132,7 @@ fn what_is_typed_when_the_server_dies_is_said_once_and_a_reload_without_it_loses
     ann.shows("ann And now?\n");
     println!("said {} ms after the server was killed", killed.elapsed().as_millis());
 
-    // From here on no server answers, and her own is dead.
+    // From here on, the user's server is down and no other server responds.
     let others = |signal| ["s2", "s3"].iter().for_each(|server| cluster.signal(server, signal));
     others(Signal::SIGSTOP);
     ann.says("Not said yet.");
@@ -144,7 +145,7 @@ fn what_is_typed_when_the_server_dies_is_said_once_and_a_reload_without_it_loses
 }
 
 #[test]
-fn two_tabs_lose_and_repeat_nothing_while_the_server_stands_still_and_then_the_laptop() {
+fn two_tabs_survive_server_pause_and_laptop_suspend_without_loss_or_duplicates() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let bob = cluster.person("bob").on("s2");
@@ -160,7 +161,7 @@ fn two_tabs_lose_and_repeat_nothing_while_the_server_stands_still_and_then_the_l
                 tab.says(&lines[lines.len() - 1]);
             }
         }
-        // Without a word that they are on their way.
+        // No pending indicator is shown.
         let all = |page: &str| lines.iter().all(|line| page.contains(&format!("ann {line}\n")));
         tabs.iter().for_each(|tab| tab.looks(&format!("all lines {when}"), all));
     };
@@ -183,7 +184,7 @@ fn two_tabs_lose_and_repeat_nothing_while_the_server_stands_still_and_then_the_l
         };
         assert_eq!(of(&said), of(&lines), "each once, and in its order");
     }
-    // That somebody joined is told to all who are there, and stands in no history.
+    // Join notices go to connected users and aren't part of the history.
     let seen = |tab: &Page<'_>| tab.screen().replace("ann joined\n", "");
     eventually("both tabs show the same", LONG, || {
         let [left, right] = tabs.each_ref().map(seen);
@@ -192,7 +193,7 @@ fn two_tabs_lose_and_repeat_nothing_while_the_server_stands_still_and_then_the_l
 }
 
 #[test]
-fn whatever_people_write_stays_text_and_another_site_gets_nothing() {
+fn user_content_is_escaped_and_cross_origin_access_is_denied() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.page("s1"));
@@ -200,13 +201,13 @@ fn whatever_people_write_stays_text_and_another_site_gets_nothing() {
     let eve = cluster.person("<img/src=x>");
     for line in ["<img src=x onerror=alert(1)>", "javascript:alert(1)", "\u{202e}gnp.exe"] {
         eve.say(ROOM, line);
-        // Nothing turns what stands beside it around.
+        // Bidi controls don't affect adjacent text.
         let line = line.trim_start_matches('\u{202e}');
         ann.shows(&format!("<img/src=x> {line}\n"));
     }
     let made = "document.querySelectorAll('main img, main script, a[href^=javascript]').length";
     assert_eq!(ann.runs(made), 0);
-    // And if it were otherwise, the page's policy would let it do nothing.
+    // Even if markup were injected, the content security policy would block it.
     let caught = "new Promise((done) => {
         addEventListener('securitypolicyviolation', (event) => done(event.violatedDirective));
         document.body.insertAdjacentHTML('beforeend', '<img src=\"/none\" onerror=\"alert(1)\">');
@@ -219,7 +220,7 @@ fn whatever_people_write_stays_text_and_another_site_gets_nothing() {
 }
 
 #[test]
-fn a_paste_of_100_kb_is_said_whole_and_one_goes_on() {
+fn paste_of_100_kb_is_sent_intact() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.page("s1"));
@@ -236,10 +237,10 @@ fn a_paste_of_100_kb_is_said_whole_and_one_goes_on() {
 }
 
 #[test]
-fn ten_thousand_lines_are_read_back_and_the_page_does_not_grow() {
+fn scrolling_back_ten_thousand_messages_keeps_page_bounded() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
-    // One person alone may not say that much at once.
+    // The rate limit doesn't allow one user to send that many messages at once.
     let mut talk = ["bob", "cyn", "dan", "eve"].map(|nick| cluster.person(nick).flow(ROOM));
     for nth in 0..10_000 {
         talk[nth % 4].line(&format!("{nth} bottles"));
@@ -247,7 +248,7 @@ fn ten_thousand_lines_are_read_back_and_the_page_does_not_grow() {
     talk.iter_mut().for_each(|flow| assert!(flow.finish().success()));
     let ann = browser.open("ann", &cluster.page("s1"));
     ann.comes_in("ann");
-    // The lines are counted, and nobody looks at hundreds of pictures of them.
+    // Only count the messages. Hundreds of screenshots would be useless.
     ann.runs("void (document.querySelector('.log').style.opacity = 0)");
     let weights = [5000, 0].map(|nth| {
         let reads = format!(
@@ -271,7 +272,7 @@ fn ten_thousand_lines_are_read_back_and_the_page_does_not_grow() {
 }
 
 #[test]
-fn whoever_comes_back_to_a_long_talk_gets_to_its_first_new_line_by_a_click() {
+fn click_jumps_to_first_unread_message() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.page("s1"));
@@ -279,7 +280,7 @@ fn whoever_comes_back_to_a_long_talk_gets_to_its_first_new_line_by_a_click() {
     ann.says("/join deck");
     ann.shows("▏Message deck\n");
     let mut talk = cluster.person("bob").flow(ROOM);
-    // More than are counted.
+    // Exceed the limit of the unread count.
     for nth in 0..300 {
         talk.line(&format!("{nth} bottles"));
     }
@@ -292,12 +293,12 @@ fn whoever_comes_back_to_a_long_talk_gets_to_its_first_new_line_by_a_click() {
 }
 
 #[test]
-fn whoever_runs_the_cluster_watches_how_a_server_dies_and_comes_back() {
+fn dashboard_shows_server_failure_and_recovery() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(2);
     let live = browser.open("ann", &format!("{}/live", cluster.page("s1")));
     live.shows("All servers are healthy.");
-    // The page's own: it asks the next one.
+    // This is the dashboard's own server, so it fails over to the next one.
     cluster.ok(&["kill", "s1"]);
     live.shows("s1 is down. Only s2 is running.");
     cluster.ok(&["start", "s1"]);
@@ -306,7 +307,7 @@ fn whoever_runs_the_cluster_watches_how_a_server_dies_and_comes_back() {
 }
 
 #[test]
-fn an_account_is_kept_with_a_password_and_a_lost_browser_is_out() {
+fn password_preserves_account_and_lost_browser_can_be_logged_out() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let lost = browser.open("laptop", &cluster.page("s1"));
@@ -328,7 +329,7 @@ fn an_account_is_kept_with_a_password_and_a_lost_browser_is_out() {
 }
 
 #[test]
-fn whoever_logs_out_in_one_tab_is_out_in_all() {
+fn logout_applies_to_all_tabs() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     registers(&cluster, &cluster.person("ann"));
@@ -343,7 +344,7 @@ fn whoever_logs_out_in_one_tab_is_out_in_all() {
 }
 
 #[test]
-fn where_no_guests_come_in_the_page_asks_newcomers_for_a_link_and_then_for_a_name() {
+fn invite_only_chat_asks_for_link_then_name() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let bob = browser.open("bob", &cluster.page("s1"));
@@ -355,18 +356,18 @@ fn where_no_guests_come_in_the_page_asks_newcomers_for_a_link_and_then_for_a_nam
     let made = ann.ok(&["invite"]);
     let mut links = made[0]["links"].as_array().into_iter().flatten().filter_map(Value::as_str);
     let link = links.find(|link| link.starts_with("http")).expect("a link to the page");
-    // He pastes it where he is: nothing is loaded again.
+    // Paste the link into the open page, without a reload.
     bob.runs(&format!("void (location.href = '{link}')"));
     bob.accepts_invitation("bob");
 }
 
 #[test]
-fn a_notification_leads_to_whoever_called_also_when_he_has_another_name_by_now() {
+fn notification_opens_conversation_after_sender_is_renamed() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let (bob, cid, page) = (cluster.person("bob"), cluster.person("cid"), cluster.page("s1"));
     browser.open("ann", &page).comes_in("ann");
-    // By itself a new page opens where most lines call her: with cid.
+    // By default, a new page opens the conversation with the most mentions, which is cid's.
     for friend in [&bob, &cid, &cid] {
         friend.ok(&["dm", "ann", "Are you there?"]);
     }

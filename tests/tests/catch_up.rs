@@ -1,13 +1,14 @@
-//! A server that is far behind: what it says, and who serves its clients meanwhile.
+//! A server that is far behind: what it reports, and who serves its clients meanwhile.
 
 use chatty_tests::{LONG, TestCluster, eventually};
 
 const ROOM: &str = "lobby";
-/// Above what a server may be behind and still attach clients, in bytes that take a while.
+/// Exceeds the maximum lag at which a server accepts clients, with enough data that catching up
+/// takes a while.
 const MESSAGES: u64 = 12_000;
 
 #[test]
-fn a_wiped_server_tells_how_it_catches_up_and_others_serve_its_clients_until_it_is_near() {
+fn wiped_server_reports_progress_and_redirects_clients_until_caught_up() {
     let keys = [
         ("# session_rate = 1000", "session_rate = 100000"),
         ("# attach_lag = 10000", "attach_lag = 1000"),
@@ -35,7 +36,7 @@ fn a_wiped_server_tells_how_it_catches_up_and_others_serve_its_clients_until_it_
             if status["state"] != "catching up" {
                 break;
             }
-            // It still is, so it was when he was answered.
+            // The server is still behind, so it was also behind when the client got its response.
             assert_ne!(receipt["server"], "s3", "{receipt}");
             lag = status["lag"].as_u64().expect("a number").max(lag);
         }

@@ -1,4 +1,4 @@
-//! Certificates of running servers: renewed, told of, refused.
+//! Certificates of running servers: renewal, expiry warnings and rejection.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,7 +7,7 @@ use chatty_tests::{LONG, Server, TestCluster, copy_folder, eventually};
 
 const ROOM: &str = "lobby";
 
-/// Renews a server's certificate at the authority.
+/// Renews a server's certificate with the CA.
 #[track_caller]
 fn renew(cluster: &TestCluster, server: &str, validity: &[&str]) {
     let dir = cluster.dir();
@@ -21,7 +21,7 @@ fn days_left(cluster: &TestCluster, server: &str) -> Option<u64> {
 }
 
 #[test]
-fn a_renewed_certificate_is_taken_by_the_running_server_and_no_client_notices() {
+fn renewed_certificate_is_reloaded_without_affecting_clients() {
     let cluster = TestCluster::up(3);
     let tail = cluster.person("bob").on("s1").tail(ROOM);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
@@ -42,7 +42,7 @@ fn a_renewed_certificate_is_taken_by_the_running_server_and_no_client_notices() 
     cluster.logs("s1", "that it ends soon", |line| {
         line.contains("WARN") && line.contains("the certificate expires in 19 days")
     });
-    // Every link shows it, too: each is made once more.
+    // Every peer link is re-established with the new certificate.
     for (other, before) in before {
         eventually(&format!("the link to {other} is made anew"), LONG, || {
             let made = links(other);
@@ -65,9 +65,10 @@ fn a_renewed_certificate_is_taken_by_the_running_server_and_no_client_notices() 
 }
 
 #[test]
-fn an_expired_certificate_is_refused_with_the_reason_in_both_logs_until_it_is_renewed() {
+fn expired_certificate_is_rejected_and_logged_on_both_sides_until_renewed() {
     let cluster = TestCluster::up(2);
-    // It is good for a moment, and on a busy machine that may be over before the server has it.
+    // The certificate is only valid briefly. On a busy machine it may expire before the server
+    // loads it.
     eventually("s2 takes it", LONG, || {
         renew(&cluster, "s2", &["--valid-seconds", "2"]);
         cluster.operate_on("s2", "reload", &[]).map(drop)
@@ -75,7 +76,7 @@ fn an_expired_certificate_is_refused_with_the_reason_in_both_logs_until_it_is_re
     cluster.logs("s2", "that it is over", |line| {
         line.contains("ERROR") && line.contains("the certificate has expired")
     });
-    // The link that is there lives on; a new one is refused, whoever dials.
+    // The existing link stays up. New connections are rejected in both directions.
     cluster.ok(&["kill", "s1"]);
     cluster.ok(&["start", "s1"]);
 
@@ -100,7 +101,7 @@ fn an_expired_certificate_is_refused_with_the_reason_in_both_logs_until_it_is_re
 }
 
 #[test]
-fn a_server_of_a_foreign_cluster_is_refused_with_the_reason_in_both_logs() {
+fn server_from_other_cluster_is_rejected_and_logged_on_both_sides() {
     let cluster = TestCluster::up(2);
     cluster.ok(&["kill", "s2"]); // and its port is free
     let other = cluster.folder().join("other");
@@ -109,7 +110,7 @@ fn a_server_of_a_foreign_cluster_is_refused_with_the_reason_in_both_logs() {
     let made = cluster.operate(&["init", "--dir", dir, "--servers", "2", "--base-port", &port]);
     assert!(made.status.success(), "{made:?}");
 
-    // In the place of s2, on its port.
+    // Run it on the port of s2.
     let stranger = Server::of(&other, "s2").begun(&[]);
 
     cluster.logs("s1", "that it dialled a stranger", |line| {
@@ -153,7 +154,7 @@ fn assert_renews(cluster: &TestCluster, restored: &Path, days: u64) {
 }
 
 #[test]
-fn the_documented_backup_renews_certificates_with_or_without_init_first() {
+fn documented_backup_renews_certificates_with_or_without_init() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["wipe", "s1"]); // The backup must hold the reissued certificate.
     assert_renews(&cluster, &restored_backup(&cluster, "without-init"), 200);
@@ -165,7 +166,7 @@ fn the_documented_backup_renews_certificates_with_or_without_init_first() {
 }
 
 #[test]
-fn a_backup_from_an_earlier_release_renews_once_the_certificate_is_copied_from_the_server() {
+fn backup_from_earlier_release_renews_after_copying_certificate() {
     let cluster = TestCluster::up(1);
     let restored = restored_backup(&cluster, "restored");
     fs::remove_file(restored.join("authority/server-s1.pem")).expect("earlier releases lack it");
@@ -181,7 +182,7 @@ fn a_backup_from_an_earlier_release_renews_once_the_certificate_is_copied_from_t
 }
 
 #[test]
-fn init_says_when_it_replaces_a_missing_key() {
+fn init_reports_replacing_missing_key() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     fs::remove_file(cluster.server("s1").home().join("server.key")).expect("it exists");

@@ -1,6 +1,7 @@
-//! A server whose clock is off takes no writes, goes on reading and replicating, and takes writes
-//! again when it is mended; nobody follows its clock. A client's clock costs no message. The clock
-//! of one process alone is moved, with libfaketime (on Debian: `apt-get install faketime`).
+//! A server with a wrong clock rejects writes, keeps serving reads and replicating, and accepts
+//! writes again once it is corrected. No other server follows its clock. A client's wrong clock
+//! loses no message. The tests shift single processes' clocks with libfaketime (on Debian:
+//! `apt-get install faketime`).
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -10,17 +11,17 @@ use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
-/// A clock for processes that are started with it, off by this many seconds.
+/// Creates a fake clock for child processes, offset by `seconds`.
 fn clock_off_by(cluster: &TestCluster, seconds: i64) -> Clock {
     Clock::new(cluster.folder().join("clock"), seconds).expect("a clock that can be moved")
 }
 
-/// The right time.
+/// Returns the real time.
 fn unix_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).expect("a clock").as_millis() as u64
 }
 
-/// The milliseconds in a message's place.
+/// Extracts the milliseconds from a message's ordering key.
 fn stamp_ms(message: &Value) -> u64 {
     u64::from_str_radix(key(message).get(..12).unwrap_or_default(), 16).expect("a stamp")
 }
@@ -34,7 +35,8 @@ fn linked(cluster: &TestCluster, server: &str) {
     });
 }
 
-/// Somebody who prefers s3 talks while its clock is off: another server takes it, and s3 replicates it and is read.
+/// Sends as a user who prefers s3 while its clock is wrong. Another server must accept the message,
+/// and s3 must still replicate and serve it.
 #[track_caller]
 fn is_heard_elsewhere(ann: &Person, words: &str) {
     let receipt = ann.say(ROOM, words);
@@ -51,7 +53,7 @@ const DAY: i64 = 86_400;
 const YEAR: i64 = 365 * DAY;
 
 #[test]
-fn a_server_started_with_a_clock_a_year_off_takes_no_writes_until_it_is_mended() {
+fn server_started_with_clock_off_by_a_year_rejects_writes_until_fixed() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s3");
     let mut said = vec!["before".to_owned()];
@@ -59,7 +61,7 @@ fn a_server_started_with_a_clock_a_year_off_takes_no_writes_until_it_is_mended()
     for off in [YEAR, -YEAR] {
         cluster.ok(&["stop", "s3"]);
         let clock = clock_off_by(&cluster, off);
-        // The script would ask it with a client, whose clock shall be right.
+        // The script would query the server with a client, which needs the correct time.
         let server = cluster.server("s3").begun(&clock.rules());
         linked(&cluster, "s3");
         cluster.wait_state("s3", "clock off");
@@ -67,7 +69,7 @@ fn a_server_started_with_a_clock_a_year_off_takes_no_writes_until_it_is_mended()
         is_heard_elsewhere(&ann, &words);
         said.push(words);
 
-        // Started alone, with nobody to tell it, it takes none either.
+        // It also rejects writes when started alone, with no peer to compare against.
         drop(server);
         cluster.ok(&["stop", "s1", "s2"]);
         let server = cluster.server("s3").begun(&clock.rules());
@@ -96,7 +98,7 @@ fn a_server_started_with_a_clock_a_year_off_takes_no_writes_until_it_is_mended()
 }
 
 #[test]
-fn a_client_whose_clock_is_a_year_behind_talks_and_its_message_stands_in_this_one() {
+fn message_from_client_a_year_behind_gets_server_time() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann").on("s1");
     let clock = clock_off_by(&cluster, -YEAR);
@@ -107,13 +109,14 @@ fn a_client_whose_clock_is_a_year_behind_talks_and_its_message_stands_in_this_on
     assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["from last year"]);
     let now = unix_ms();
     assert!(now.abs_diff(stamp_ms(&history[0])) < 600_000, "and stands in this one: {history:?}");
-    // Its id, too, is made by the server's clock: one of last year might be below a room's floor.
+    // The message ID also uses the server's clock. An ID from last year could be below the room's
+    // retention cutoff.
     let mid = history[0]["mid"].as_str().unwrap_or_default().replace('-', "");
     let mid_ms = mid.get(..12).and_then(|ms| u64::from_str_radix(ms, 16).ok()).expect("an id");
     assert!(now.abs_diff(mid_ms) < 600_000, "{history:?}");
 }
 
-/// The clock of a running server goes off by each of these, in seconds, and is mended.
+/// Offsets a running server's clock by each of these amounts in seconds, then corrects it.
 fn goes_off_and_is_mended(all: &[i64]) {
     let cluster = TestCluster::up(3);
     cluster.ok(&["stop", "s3"]);
@@ -148,12 +151,12 @@ fn goes_off_and_is_mended(all: &[i64]) {
 }
 
 #[test]
-fn a_server_whose_clock_is_off_takes_no_writes_until_it_is_mended_and_nobody_follows_it() {
+fn skewed_server_rejects_writes_and_does_not_affect_peer_clocks() {
     goes_off_and_is_mended(&[10, -YEAR]);
 }
 
 #[test]
-fn what_a_room_keeps_for_two_days_is_gone_everywhere_on_the_third() {
+fn two_day_retention_deletes_messages_everywhere_on_third_day() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
     let ann = cluster.person("ann").on("s1");
     let mut said: Vec<String> = (0..20).map(|nth| format!("on the first day, {nth}")).collect();
@@ -165,7 +168,7 @@ fn what_a_room_keeps_for_two_days_is_gone_everywhere_on_the_third() {
     assert_eq!(texts(), said, "nothing is old yet");
     cluster.ok(&["down"]);
 
-    // One of three stays away for the days on which the others forget.
+    // One of the three servers is down while the others expire the messages.
     let clock = clock_off_by(&cluster, DAY);
     let run = |names: &[&str]| -> Vec<Server> {
         names.iter().map(|name| cluster.server(name).begun(&clock.rules())).collect()
@@ -222,7 +225,7 @@ fn texts(cluster: &TestCluster) -> Vec<String> {
 }
 
 #[test]
-fn servers_that_all_boot_in_1970_take_messages_in_order_and_retention_keeps_them() {
+fn servers_booting_in_1970_keep_message_order_and_retain_messages() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
     let ann = cluster.person("ann").on("s1");
     ann.say(ROOM, "one");
@@ -255,7 +258,7 @@ fn servers_that_all_boot_in_1970_take_messages_in_order_and_retention_keeps_them
 }
 
 #[test]
-fn a_single_server_that_boots_in_1970_takes_messages_and_its_owner_link_works() {
+fn single_server_booting_in_1970_accepts_messages_and_owner_link() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann").on("s1");
     ann.say(ROOM, "one");
@@ -270,7 +273,7 @@ fn a_single_server_that_boots_in_1970_takes_messages_and_its_owner_link_works() 
 }
 
 #[test]
-fn after_all_clocks_were_ahead_reset_clock_brings_the_cluster_back() {
+fn reset_clock_recovers_cluster_after_all_clocks_were_ahead() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     ann.say(ROOM, "before");
@@ -302,7 +305,7 @@ mod long {
     use super::*;
 
     #[test]
-    fn a_clock_that_is_off_by_seconds_an_hour_or_a_year_either_way_is_followed_by_nobody() {
+    fn clock_skew_of_any_size_or_direction_does_not_propagate() {
         goes_off_and_is_mended(&[-10, 3600, -3600, YEAR]);
     }
 }

@@ -1,8 +1,8 @@
-//! Every way to learn something of a closed room, tried by people who are not in it, with the programs that they
-//! have. Its founder writes its name, its lines, its topic and somebody's nick with `Secret`, the others `secret`: so
-//! who is told a capital letter has learnt something.
+//! Non-members try every way to learn about a private room with the real programs. The founder
+//! writes the room's name, messages, topic and a nick with `Secret`, and the others write `secret`,
+//! so any capital letter in their output is a leak.
 //!
-//! `chatty_core` tries each request there is in the same way.
+//! `chatty_core` tests every request in the same way.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -14,8 +14,8 @@ use serde_json::Value;
 
 const DEN: &str = "secret-den";
 
-/// What somebody may want to know of a room whose name he guesses, and the command that would tell it. Those that ask by
-/// its id work that out of the name.
+/// What an outsider might try to learn about a room by guessing its name, and the command for each.
+/// Commands that use the room ID derive it from the name.
 const WAYS: [(&str, &[&str]); 17] = [
     ("its lines", &["history", DEN]),
     ("its lines as they come", &["tail", DEN, "--last", "9", "--until-idle", "0.2"]),
@@ -36,7 +36,7 @@ const WAYS: [(&str, &[&str]); 17] = [
     ("All rooms in the cluster", &["people", "--rooms"]),
 ];
 
-/// What the programs answer to all of it, with more options.
+/// Collects the output of all those commands, run with the extra options `more`.
 fn answers(person: &Person, more: &[&str]) -> String {
     let answer = |(what, command): &(&str, &[&str])| {
         let ran = person.run(&[*command, more].concat());
@@ -45,12 +45,12 @@ fn answers(person: &Person, more: &[&str]) -> String {
     WAYS.iter().map(answer).collect()
 }
 
-/// Three servers with the room, and ann, who made it.
+/// Starts three servers and has ann create the room.
 #[track_caller]
 fn den() -> (TestCluster, Person) {
     let cluster = TestCluster::up(3);
     let (ann, other) = (cluster.person("ann"), cluster.person("Secretary"));
-    // This is no group: somebody who guesses the name of this room knows its id, too.
+    // This isn't a group, so anyone who guesses the room's name also knows its ID.
     ann.ok(&["join", "Secret-Den"]);
     cluster.wait_converged();
     other.ok(&["join", DEN]);
@@ -63,7 +63,7 @@ fn den() -> (TestCluster, Person) {
     (cluster, ann)
 }
 
-/// What the first server's web door answers.
+/// Returns the first server's HTTP response for `path`.
 #[track_caller]
 fn get(cluster: &TestCluster, path: &str) -> String {
     let host = format!("127.0.0.1:{}", cluster.base_port());
@@ -76,7 +76,7 @@ fn get(cluster: &TestCluster, path: &str) -> String {
 }
 
 #[test]
-fn no_command_tells_anybody_outside_of_a_hidden_room_or_that_somebody_speaks_there() {
+fn no_command_reveals_hidden_room_or_its_activity() {
     let (cluster, ann) = den();
     cluster.person("eve").ok(&["rooms"]);
     cluster.wait_converged();
@@ -91,7 +91,7 @@ fn no_command_tells_anybody_outside_of_a_hidden_room_or_that_somebody_speaks_the
 }
 
 #[test]
-fn what_servers_tell_of_themselves_does_not_say_that_there_is_a_closed_room() {
+fn server_status_does_not_reveal_private_room() {
     let (cluster, _) = den();
     let eve = cluster.person("eve");
     let mut told =
@@ -106,9 +106,9 @@ fn what_servers_tell_of_themselves_does_not_say_that_there_is_a_closed_room() {
 }
 
 #[test]
-fn a_mention_in_a_closed_room_calls_nobody_outside() {
+fn mention_in_private_room_does_not_notify_outsiders() {
     let (cluster, ann) = den();
-    // By one server: what was said first is there first.
+    // Both go through one server, so they arrive in order.
     let ann = ann.on("s1");
     let eve = cluster.person("eve");
     for room in ["lobby", "work"] {
@@ -125,7 +125,7 @@ fn a_mention_in_a_closed_room_calls_nobody_outside() {
 }
 
 #[test]
-fn a_link_does_not_name_its_room_and_one_that_was_used_opens_nothing() {
+fn invitation_link_hides_room_name_and_cannot_be_reused() {
     let (cluster, ann) = den();
     let made = ann.ok(&["invite", DEN]);
     let links: Vec<&Value> = made[0]["links"].as_array().expect("links").iter().collect();
@@ -140,7 +140,7 @@ fn a_link_does_not_name_its_room_and_one_that_was_used_opens_nothing() {
     }
 }
 
-/// Puts somebody out. What is said and done after that is all called `Later`.
+/// Kicks a user. All subsequent content is labeled `Later`.
 #[track_caller]
 fn puts_out(ann: &Person, nick: &str) {
     ann.ok(&["kick", DEN, nick]);
@@ -150,7 +150,7 @@ fn puts_out(ann: &Person, nick: &str) {
 }
 
 #[test]
-fn an_old_token_and_an_old_cursor_bring_nothing_that_was_said_after_their_owner_was_out() {
+fn old_token_and_cursor_reveal_nothing_after_removal() {
     let (cluster, ann) = den();
     let [file, old] = ["zoe.id", "zoe.old"].map(|name| cluster.folder().join(name));
     let zoe = cluster.person("zoe");
@@ -161,12 +161,12 @@ fn an_old_token_and_an_old_cursor_bring_nothing_that_was_said_after_their_owner_
     zoe.ok(&[&["accept", link], &account[..]].concat());
     cluster.wait_converged();
     fs::copy(&file, &old).expect("the account is kept");
-    // She is away with all that she had open, and comes back to another server.
+    // The user disconnects with their rooms open, then reconnects to another server.
     let arguments = [&[DEN, "--last", "9"], &account[..]].concat();
     let mut tail = zoe.on("s1").tail_with(&arguments);
     tail.shows("Secret words about @eve");
     tail.signal(Signal::SIGSTOP);
-    // First, or s1 tells her that she is out, and she asks no other one.
+    // Do this first. Otherwise s1 reports the removal and the client doesn't try another server.
     cluster.ok(&["kill", "s1"]);
     puts_out(&ann.on("s2"), "zoe");
     tail.signal(Signal::SIGCONT);
@@ -186,7 +186,7 @@ fn an_old_token_and_an_old_cursor_bring_nothing_that_was_said_after_their_owner_
 }
 
 #[test]
-fn the_account_of_a_released_program_brings_nothing_either() {
+fn account_from_released_client_reveals_nothing_after_removal() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
     let (ann, old) = (cluster.person("ann"), cluster.person("old"));
@@ -198,7 +198,7 @@ fn the_account_of_a_released_program_brings_nothing_either() {
     puts_out(&ann, "old");
     cluster.wait_converged();
     for server in cluster.names() {
-        // His program, and then one of today, which finds the same file.
+        // Run the released client, then the current one with the same account file.
         for old in [old.with(&released), old.clone()] {
             let told = answers(&old.on(&server), &[]);
             assert!(!told.contains("Later"), "{server}:\n{told}");

@@ -1,4 +1,4 @@
-//! What `scripts/cluster` promises to those who drive it from scripts.
+//! The guarantees of `scripts/cluster` for scripts that call it.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -18,7 +18,7 @@ fn errors(output: &Output) -> String {
 }
 
 #[test]
-fn up_prints_the_url_and_what_to_type_next() {
+fn up_prints_url_and_next_steps() {
     let cluster = TestCluster::down(3);
     let base = cluster.base_port();
     let out = cluster.ok(&["up", "--port", &base.to_string()]);
@@ -31,7 +31,7 @@ fn up_prints_the_url_and_what_to_type_next() {
 }
 
 #[test]
-fn every_command_may_be_repeated() {
+fn commands_are_idempotent() {
     let cluster = TestCluster::up(3);
     let before = cluster.pid("s1");
     cluster.ok(&["up"]);
@@ -54,7 +54,7 @@ fn every_command_may_be_repeated() {
 }
 
 #[test]
-fn options_stand_before_or_after_the_command() {
+fn options_can_precede_or_follow_command() {
     let cluster = TestCluster::up(1);
     let dir = cluster.dir();
     let dir = dir.to_str().expect("a readable path");
@@ -68,21 +68,21 @@ fn options_stand_before_or_after_the_command() {
 }
 
 #[test]
-fn the_pid_is_the_servers_own_process() {
+fn pid_refers_to_server_process() {
     let cluster = TestCluster::up(1);
     let pid: i32 = cluster.ok(&["pid", "s1"]).trim().parse().expect("a number");
     let program = fs::read_link(format!("/proc/{pid}/exe")).expect("it runs");
     assert_eq!(program.file_name().and_then(|name| name.to_str()), Some("chatty-server"));
-    // A part of the script that told the pid may end after it.
+    // The subshell that reported the PID may outlive the script.
     eventually("no wrapper stays around it", SHORT, || {
         let found = processes_of(&cluster.dir());
         if found.keys().eq([&pid]) { Ok(()) } else { Err(format!("{found:?}")) }
     });
 }
 
-/// Scripts of earlier versions wait by that until a killed server has ended.
+/// Earlier versions of the script use the start time to wait for a killed server to exit.
 #[test]
-fn the_pid_file_says_when_the_server_was_started_too() {
+fn pid_file_includes_start_time() {
     let cluster = TestCluster::up(1);
     let pid = cluster.ok(&["pid", "s1"]).trim().to_owned();
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).expect("it runs");
@@ -93,13 +93,13 @@ fn the_pid_file_says_when_the_server_was_started_too() {
 }
 
 #[test]
-fn one_udp_port_per_server_counted_from_the_base() {
+fn each_server_uses_one_udp_port_offset_from_base() {
     let cluster = TestCluster::up(3);
     let bound = fs::read_to_string("/proc/net/udp").expect("the kernel's list of sockets");
     for (i, name) in cluster.names().iter().enumerate() {
         let port = cluster.base_port() + u16::try_from(i).expect("few");
         assert!(bound.contains(&format!("0100007F:{port:04X} ")), "{name} listens on {port}");
-        // Of all sockets of the process, this is the only one for packets.
+        // This is the process's only UDP socket.
         let sockets = fs::read_dir(format!("/proc/{}/fd", cluster.pid(name))).expect("it runs");
         let inodes: Vec<String> = sockets
             .flatten()
@@ -112,7 +112,7 @@ fn one_udp_port_per_server_counted_from_the_base() {
 }
 
 #[test]
-fn down_keeps_the_data_leaves_nothing_running_and_up_resumes() {
+fn down_stops_everything_and_up_resumes_with_data() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say("lobby", "are you there tomorrow?");
     cluster.ok(&["pause", "s2"]);
@@ -126,11 +126,11 @@ fn down_keeps_the_data_leaves_nothing_running_and_up_resumes() {
 }
 
 #[test]
-fn a_server_starts_right_after_a_death_by_any_means() {
+fn server_starts_immediately_after_any_kind_of_exit() {
     let cluster = TestCluster::up(1);
     for _ in 0..5 {
         let old = cluster.pid("s1");
-        // By somebody else, and without waiting for the end.
+        // Kill it externally and don't wait for it to exit.
         kill(old, Signal::SIGKILL).expect("it runs");
         cluster.ok(&["start", "s1"]);
         assert_ne!(cluster.pid("s1"), old);
@@ -139,7 +139,7 @@ fn a_server_starts_right_after_a_death_by_any_means() {
 }
 
 #[test]
-fn a_stale_pid_file_and_a_pid_of_another_program_mislead_nobody() {
+fn stale_or_reused_pid_is_ignored() {
     let cluster = TestCluster::up(1);
     let file = cluster.server("s1").home().join("pid");
     cluster.ok(&["kill", "s1"]);
@@ -154,7 +154,7 @@ fn a_stale_pid_file_and_a_pid_of_another_program_mislead_nobody() {
         cluster.ok(&["down"]);
         cluster.ok(&["start", "s1"]);
         assert_ne!(cluster.pid("s1"), Pid::from_raw(other.id().cast_signed()));
-        // And a running server is found without its pid file.
+        // A running server is found even without its PID file.
         fs::remove_file(&file).expect("start writes it");
         cluster.ok(&["start", "s1"]);
         cluster.ok(&["kill", "s1"]);
@@ -166,7 +166,7 @@ fn a_stale_pid_file_and_a_pid_of_another_program_mislead_nobody() {
     other.wait().expect("our child");
 }
 
-/// A target folder whose programs are older than every source.
+/// Creates a target directory whose binaries are older than all sources.
 fn old_programs(cluster: &TestCluster) -> PathBuf {
     let target = cluster.folder().join("target");
     let release = target.join("release");
@@ -179,7 +179,7 @@ fn old_programs(cluster: &TestCluster) -> PathBuf {
     target
 }
 
-/// The script with the programs of a target folder, where nothing can be built.
+/// Runs the script with the binaries in `target`, in an environment that can't build.
 fn script_with(target: &Path, cluster: &TestCluster, arguments: &[&str]) -> Command {
     let mut command = Command::new(repository().join("scripts/cluster"));
     command.args(arguments).arg("--dir").arg(cluster.dir());
@@ -188,7 +188,7 @@ fn script_with(target: &Path, cluster: &TestCluster, arguments: &[&str]) -> Comm
 }
 
 #[test]
-fn start_uses_the_programs_that_are_there_and_says_that_they_are_old() {
+fn start_uses_existing_binaries_and_warns_if_stale() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let target = old_programs(&cluster);
@@ -206,7 +206,7 @@ fn start_uses_the_programs_that_are_there_and_says_that_they_are_old() {
 }
 
 #[test]
-fn programs_that_were_just_built_for_the_script_are_not_held_against_the_sources() {
+fn freshly_built_binaries_skip_staleness_check() {
     let cluster = TestCluster::up(1);
     let target = old_programs(&cluster);
     let mut status = script_with(&target, &cluster, &["status"]);
@@ -215,7 +215,7 @@ fn programs_that_were_just_built_for_the_script_are_not_held_against_the_sources
     assert_eq!((done.status.code(), errors(&done)), (Some(0), String::new()));
 }
 
-/// Runs the script without root's right to pass over the permissions of files.
+/// Runs the script without root's capability to bypass file permissions.
 fn without_privilege(arguments: &[&str]) -> Output {
     let mut command = Command::new("setpriv");
     if nix::unistd::geteuid().is_root() {
@@ -226,7 +226,7 @@ fn without_privilege(arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn a_folder_that_this_user_may_not_use_is_one_clear_line() {
+fn inaccessible_directory_gives_one_line_error() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let locked = cluster.folder().join("locked");
@@ -264,7 +264,7 @@ fn a_folder_that_this_user_may_not_use_is_one_clear_line() {
 }
 
 #[test]
-fn two_clusters_live_side_by_side() {
+fn two_clusters_run_side_by_side() {
     let (one, two) = (TestCluster::up(1), TestCluster::up(1));
     one.person("ann").say("lobby", "one");
     two.person("ann").say("lobby", "two");
@@ -275,7 +275,7 @@ fn two_clusters_live_side_by_side() {
 }
 
 #[test]
-fn a_cluster_keeps_its_number_of_servers_and_its_ports() {
+fn cluster_keeps_its_size_and_ports() {
     let cluster = TestCluster::up(3);
     let five = cluster.script(&["up", "--servers", "5"]);
     assert!(!five.status.success());
@@ -292,7 +292,7 @@ fn a_cluster_keeps_its_number_of_servers_and_its_ports() {
 }
 
 #[test]
-fn the_folder_may_hold_other_files() {
+fn directory_may_contain_other_files() {
     let cluster = TestCluster::down(1);
     fs::create_dir_all(cluster.dir()).expect("a folder");
     fs::write(cluster.dir().join("notes.txt"), "mine").expect("a file");
@@ -307,7 +307,7 @@ fn the_folder_may_hold_other_files() {
 }
 
 #[test]
-fn a_wipe_that_was_interrupted_is_finished_before_the_server_starts() {
+fn interrupted_wipe_is_completed_before_start() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say("lobby", "hello");
     cluster.wait_converged();
@@ -322,7 +322,7 @@ fn a_wipe_that_was_interrupted_is_finished_before_the_server_starts() {
     assert_eq!(cluster.one_history("lobby").len(), 1);
 }
 
-/// Wipes servers as somebody at a terminal does.
+/// Wipes servers interactively in a terminal.
 fn wipe(cluster: &TestCluster, servers: &[&str]) -> Terminal {
     let mut script = Command::new(repository().join("scripts/cluster"));
     script.arg("wipe").args(servers).arg("--dir").arg(cluster.dir());
@@ -330,7 +330,7 @@ fn wipe(cluster: &TestCluster, servers: &[&str]) -> Terminal {
 }
 
 #[test]
-fn on_a_terminal_the_last_data_of_a_cluster_is_deleted_only_after_a_yes() {
+fn wiping_last_copy_requires_confirmation_in_terminal() {
     let cluster = TestCluster::up(2);
     let disk = || cluster.status_of("s1")["disk"].clone();
     let before = disk();
@@ -348,7 +348,7 @@ fn on_a_terminal_the_last_data_of_a_cluster_is_deleted_only_after_a_yes() {
 }
 
 #[test]
-fn a_server_that_came_back_empty_is_none_that_has_the_messages() {
+fn server_restarted_empty_does_not_count_as_copy() {
     let cluster = TestCluster::up(2);
     cluster.person("ann").say("lobby", "hello");
     cluster.ok(&["stop", "s1"]);
@@ -365,7 +365,7 @@ fn a_server_that_came_back_empty_is_none_that_has_the_messages() {
 }
 
 #[test]
-fn status_shows_what_is_down_and_what_is_paused() {
+fn status_shows_stopped_and_paused_servers() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["kill", "s1"]);
     cluster.ok(&["pause", "s2"]);
@@ -393,7 +393,7 @@ fn status_shows_what_is_down_and_what_is_paused() {
 }
 
 #[test]
-fn each_command_has_help_and_wrong_calls_end_with_2() {
+fn commands_have_help_and_usage_errors_exit_with_2() {
     let help = run_script("cluster", &["--help"]);
     assert!(help.status.success());
     let general = String::from_utf8_lossy(&help.stdout).into_owned();
@@ -431,7 +431,7 @@ fn each_command_has_help_and_wrong_calls_end_with_2() {
 }
 
 #[test]
-fn logs_name_the_server_and_its_start() {
+fn logs_show_server_name_and_start() {
     let cluster = TestCluster::up(1);
     let log = cluster.ok(&["logs", "s1"]);
     assert!(log.contains("s1"), "{log}");
@@ -439,10 +439,10 @@ fn logs_name_the_server_and_its_start() {
 }
 
 #[test]
-fn a_server_outlives_the_terminal_it_was_started_from() {
+fn server_outlives_its_terminal() {
     let cluster = TestCluster::down(1);
     let script = repository().join("scripts/cluster");
-    // A session of its own that ends, as a closed terminal does.
+    // Use a separate session that ends, like a closed terminal.
     let done = Command::new("setsid")
         .args(["--wait", "bash", "-c", "\"$@\"; kill -HUP 0", "terminal"])
         .arg(&script)
@@ -458,8 +458,8 @@ fn a_server_outlives_the_terminal_it_was_started_from() {
 }
 
 #[test]
-fn the_standard_output_of_up_ends_with_it() {
-    // A pipe that a server would inherit never ends for its reader.
+fn up_closes_stdout_on_exit() {
+    // If a server inherited the pipe, the reader would never see EOF.
     let cluster = TestCluster::down(1);
     let base = cluster.base_port().to_string();
     let done = cluster.ok(&["up", "--servers", "1", "--port", &base]);
@@ -471,7 +471,7 @@ fn the_standard_output_of_up_ends_with_it() {
 }
 
 #[test]
-fn a_cluster_started_without_guests_refuses_people_who_have_no_invitation() {
+fn cluster_without_guests_rejects_uninvited_users() {
     let cluster = TestCluster::down(1);
     let port = cluster.base_port().to_string();
     cluster.ok(&["up", "--servers", "1", "--port", &port, "--guests", "no"]);

@@ -1,11 +1,11 @@
-//! What `chatty` makes of what a person types, and forgets to type.
+//! How `chatty` handles mistyped and missing arguments.
 
 use std::process::{Command, Output, Stdio};
 
 use chatty_core::event::TEXT_BYTES_MAX;
 use chatty_tests::{TestCluster, programs, texts};
 
-/// `chatty` with these arguments and nothing else, in the folder of the test.
+/// Runs `chatty` with only these arguments in the test's directory.
 fn chatty(cluster: &TestCluster, arguments: &[&str]) -> Output {
     Command::new(programs().join("chatty"))
         .args(arguments)
@@ -26,7 +26,7 @@ fn errors(output: &Output) -> String {
 }
 
 #[test]
-fn a_mistyped_room_is_told_with_the_one_that_may_be_meant() {
+fn mistyped_room_gets_suggestion() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.say("lobby", "hello");
@@ -48,7 +48,7 @@ fn a_mistyped_room_is_told_with_the_one_that_may_be_meant() {
 }
 
 #[test]
-fn a_strict_status_fails_while_anything_is_missing() {
+fn strict_status_fails_while_degraded() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     ann.ok(&["status", "--strict"]);
@@ -60,7 +60,7 @@ fn a_strict_status_fails_while_anything_is_missing() {
 }
 
 #[test]
-fn the_file_of_a_cluster_does_for_its_folder_and_a_login_for_a_nick() {
+fn cluster_file_replaces_directory_and_login_replaces_nick() {
     let cluster = TestCluster::up(1);
     let done = chatty(&cluster, &["--cluster", "cluster/client.toml", "send", "lobby", "hello"]);
     assert!(done.status.success(), "{done:?}");
@@ -70,7 +70,7 @@ fn the_file_of_a_cluster_does_for_its_folder_and_a_login_for_a_nick() {
 }
 
 #[test]
-fn who_has_no_cluster_is_told_what_fits_where_he_is() {
+fn missing_cluster_hint_depends_on_context() {
     let cluster = TestCluster::down(1);
     let outside = errors(&chatty(&cluster, &["rooms"]));
     assert!(outside.contains("chatty-server url") && !outside.contains("scripts/"), "{outside}");
@@ -81,7 +81,7 @@ fn who_has_no_cluster_is_told_what_fits_where_he_is() {
 }
 
 #[test]
-fn a_message_in_words_has_the_time_of_the_clocks_here() {
+fn text_output_uses_local_time() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.say("lobby", "hello");
@@ -97,7 +97,7 @@ fn a_message_in_words_has_the_time_of_the_clocks_here() {
 }
 
 #[test]
-fn a_full_disk_that_takes_no_results_is_told() {
+fn full_disk_on_stdout_is_reported() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.say("lobby", "hello");
@@ -108,11 +108,11 @@ fn a_full_disk_that_takes_no_results_is_told() {
 }
 
 #[test]
-fn what_cannot_be_sent_is_refused_with_the_reason() {
+fn invalid_message_is_rejected_with_reason() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     assert!(ann.refused(&["send", "lobby", ""]).contains("empty"));
-    // A single argument of a command is limited by the kernel to 128 KiB.
+    // The kernel limits a single argument to 128 KiB.
     let long = "x".repeat(TEXT_BYTES_MAX + 1);
     let reason = ann.refused(&["send", "lobby", &long]);
     assert!(reason.contains(&TEXT_BYTES_MAX.to_string()), "{reason}");
@@ -131,7 +131,7 @@ fn what_cannot_be_sent_is_refused_with_the_reason() {
 }
 
 #[test]
-fn a_url_without_the_hash_of_the_authority_is_refused_and_the_whole_one_works() {
+fn url_requires_ca_fingerprint() {
     let cluster = TestCluster::up(1);
     let up = cluster.ok(&["up"]);
     let url = up.lines().find(|line| line.starts_with("chatty://")).expect("up prints it").trim();
@@ -160,7 +160,7 @@ fn a_url_without_the_hash_of_the_authority_is_refused_and_the_whole_one_works() 
 }
 
 #[test]
-fn options_of_the_client_stand_before_or_after_the_command() {
+fn client_options_can_precede_or_follow_command() {
     let cluster = TestCluster::up(1);
     cluster.person("ann").say("lobby", "hello");
     let dir = cluster.dir();

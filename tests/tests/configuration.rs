@@ -1,4 +1,4 @@
-//! `server.toml` as people write it: what is wrong in it is told, and what is right is taken.
+//! Hand-written `server.toml` files: errors are reported and valid settings are applied.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -7,21 +7,21 @@ use chatty_tests::{LONG, TestCluster, eventually};
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-/// A cluster of one server that is set up and does not run.
+/// Initializes a single-server cluster without starting it.
 fn set_up() -> TestCluster {
     let cluster = TestCluster::down(1);
     cluster.init();
     cluster
 }
 
-/// Changes a line of its configuration.
+/// Replaces text in the server's config file.
 #[track_caller]
 fn change(cluster: &TestCluster, from: &str, to: &str) {
     cluster.server("s1").change(from, to).expect("init wrote it");
 }
 
 #[test]
-fn init_says_what_to_run_next_and_prints_the_url_last() {
+fn init_prints_next_steps_and_url_last() {
     let cluster = TestCluster::down(2);
     let made = cluster.init();
 
@@ -36,7 +36,7 @@ fn init_says_what_to_run_next_and_prints_the_url_last() {
 }
 
 #[test]
-fn check_and_run_refuse_a_wrong_value_with_its_line_and_what_is_right() {
+fn check_and_run_report_invalid_value_with_line_and_hint() {
     let cluster = set_up();
     change(&cluster, "# level = \"info\"", "level = \"loud\"");
     for command in ["check", "run"] {
@@ -50,10 +50,11 @@ fn check_and_run_refuse_a_wrong_value_with_its_line_and_what_is_right() {
 }
 
 #[test]
-fn warning_is_a_level_that_logs_warnings() {
+fn warning_log_level_logs_warnings() {
     let cluster = set_up();
     change(&cluster, "# level = \"info\"", "level = \"Warning\"");
-    // A server alone warns of nothing at its start, so give it something: an address it does not have.
+    // A single server logs no warnings at startup, so configure an address that the machine doesn't
+    // have.
     change(&cluster, "listen = \"127.0.0.1:", "listen = \"192.0.2.1:");
     let mut server = cluster.server("s1").begun(&[]);
     cluster.logs("s1", "a warning", |line| line.contains("WARN") && line.contains("192.0.2.1"));
@@ -61,7 +62,7 @@ fn warning_is_a_level_that_logs_warnings() {
 }
 
 #[test]
-fn a_server_that_runs_has_a_good_configuration() {
+fn check_passes_while_server_is_running() {
     let cluster = set_up();
     cluster.ok(&["start", "s1"]);
     let told = cluster.operate_on("s1", "check", &[]).expect("it is good");
@@ -69,14 +70,14 @@ fn a_server_that_runs_has_a_good_configuration() {
 }
 
 #[test]
-fn sighup_reads_the_log_level_again_and_the_server_goes_on() {
+fn sighup_reloads_log_level() {
     let cluster = set_up();
     cluster.ok(&["start", "s1"]);
     let pid = cluster.pid("s1");
     change(&cluster, "# level = \"info\"", "level = \"debug\"");
     cluster.signal("s1", Signal::SIGHUP);
     cluster.logs("s1", "its new level", |line| line.contains("the log level is now debug"));
-    // Somebody begins TLS, and hangs up: a detail.
+    // An aborted TLS handshake is only logged at a verbose level.
     let mut door = TcpStream::connect(("127.0.0.1", cluster.base_port())).expect("the page");
     door.write_all(&[22]).expect("it is read");
     drop(door);
@@ -90,10 +91,11 @@ fn sighup_reads_the_log_level_again_and_the_server_goes_on() {
 }
 
 #[test]
-fn every_line_of_a_json_log_is_an_object() {
+fn every_json_log_line_is_an_object() {
     let cluster = set_up();
     change(&cluster, "# format = \"human\"", "format = \"json\"");
-    // Standard output goes to the same file. The second one fails: the data is in use.
+    // Standard output goes to the same file. The second server fails because the data directory is
+    // locked.
     cluster.ok(&["start", "s1"]);
     let second = cluster.server("s1").begun(&[]).wait().expect("it ends");
     assert_eq!(second.code(), Some(1));
@@ -111,11 +113,11 @@ fn every_line_of_a_json_log_is_an_object() {
 }
 
 #[test]
-fn a_server_that_is_asked_to_stop_again_and_again_ends_well() {
+fn repeated_stop_signals_exit_cleanly() {
     let cluster = set_up();
     let mut server = cluster.server("s1").begun(&[]);
     server.listens(LONG).expect("it is good");
-    // A client that stands still keeps it from ending before the second.
+    // A paused client keeps the server from exiting before the second signal.
     let tail = cluster.person("ann").tail("lobby");
     tail.signal(Signal::SIGSTOP);
     let code = eventually("it ends", LONG, || {

@@ -1,4 +1,4 @@
-//! Disks that misbehave: bits flip, files are cut, the volume is full, an fsync takes long.
+//! Misbehaving disks: flipped bits, truncated files, full volumes and slow fsyncs.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -14,7 +14,7 @@ use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
-/// Flips a bit of a file where it is.
+/// Flips a bit of a file in place.
 fn flip(file: &Path, at: u64) {
     let mut file = File::options().read(true).write(true).open(file).expect("the file is there");
     let mut byte = [0];
@@ -24,7 +24,7 @@ fn flip(file: &Path, at: u64) {
     file.write_all(&[byte[0] ^ 0x10]).expect("written");
 }
 
-/// Says this many bytes in the room, in messages of 16 KiB.
+/// Sends the given number of 16 KiB messages to the room.
 fn fill(cluster: &TestCluster, messages: usize) -> BTreeSet<String> {
     let mut flow = cluster.person("writer").on("s1").flow(ROOM);
     for nth in 0..messages {
@@ -43,7 +43,7 @@ fn assert_all_there(cluster: &TestCluster, said: &BTreeSet<String>) {
 }
 
 #[test]
-fn a_bit_flipped_under_a_running_server_is_found_by_verify_cut_out_and_fetched_again() {
+fn bit_flip_under_running_server_is_found_by_verify_and_repaired() {
     let cluster = TestCluster::up(3);
     let said = fill(&cluster, 1200);
     cluster.ok(&["stop", "s2"]);
@@ -51,7 +51,7 @@ fn a_bit_flipped_under_a_running_server_is_found_by_verify_cut_out_and_fetched_a
     cluster.wait_converged();
     cluster.person("ann").ok(&["verify"]);
 
-    // Every table of the logs, in its first half: data, not the index at the end.
+    // Corrupt the first half of every log table, which holds data. The index is at the end.
     let tables: Vec<PathBuf> = files_below(&cluster.server("s2").data().join("db"))
         .into_iter()
         .filter(|file| file.to_string_lossy().contains("/tables/"))
@@ -83,7 +83,7 @@ fn a_bit_flipped_under_a_running_server_is_found_by_verify_cut_out_and_fetched_a
 }
 
 #[test]
-fn files_cut_and_torn_while_a_server_is_down_are_made_good_from_the_others() {
+fn files_truncated_and_torn_offline_are_repaired_from_peers() {
     let cluster = TestCluster::up(3);
     let said = fill(&cluster, 200);
     for (harm, share) in [(Harm::Cut, 0.9), (Harm::Torn, 0.5), (Harm::Cut, 0.2)] {
@@ -108,14 +108,14 @@ fn files_cut_and_torn_while_a_server_is_down_are_made_good_from_the_others() {
     }
 }
 
-/// What happens to a file while nobody has it open.
+/// A kind of corruption applied to a closed file.
 #[derive(Clone, Copy, Debug)]
 enum Harm {
-    /// It ends there.
+    /// The file is truncated at the offset.
     Cut,
-    /// A page of it is empty.
+    /// One page is zeroed.
     Torn,
-    /// One bit is another one.
+    /// One bit is flipped.
     Flipped,
 }
 
@@ -134,18 +134,18 @@ impl Harm {
     }
 }
 
-/// Moves the data of servers that are down to small volumes, each with a small reserve.
+/// Moves the data of stopped servers to small volumes, each with a small reserve.
 fn on_small_volumes<const N: usize>(cluster: &TestCluster, servers: [&str; N]) -> [Volume; N] {
     servers.map(|server| move_onto_small(&cluster.server(server)).expect("run the tests as root"))
 }
 
-/// What a server has is read from it, while no other one answers.
+/// Asserts that the server serves its data while no other server responds.
 #[track_caller]
 fn assert_reads_alone(cluster: &TestCluster, server: &str, others: [&str; 2], least: usize) {
     for other in others {
         cluster.signal(other, Signal::SIGSTOP);
     }
-    // By somebody who is known there: a new account would be a write.
+    // Use an existing account, because creating one would be a write.
     let read = cluster.person("writer").on(server).ok(&["history", ROOM, "--last", "1000"]);
     for other in others {
         cluster.signal(other, Signal::SIGCONT);
@@ -154,7 +154,7 @@ fn assert_reads_alone(cluster: &TestCluster, server: &str, others: [&str; 2], le
 }
 
 #[test]
-fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
+fn full_disk_rejects_writes_serves_reads_and_recovers() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["down"]);
     let [volume] = on_small_volumes(&cluster, ["s3"]);
@@ -163,7 +163,7 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     cluster.wait_converged();
     let pid = cluster.pid("s3");
 
-    // Up to the last byte.
+    // Fill the volume completely.
     volume.fill(0).expect("it is full");
     let first = cluster.person("ann").on("s3").say(ROOM, "while it is full");
     said.insert("while it is full".into());
@@ -171,12 +171,12 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     assert_ne!(first["server"], "s3", "{first}");
     cluster.wait_state("s3", "read only");
     assert!(cluster.log_of("s3").contains("the disk is full"), "the log gives the reason");
-    // By somebody who is known there: a new account would be a write.
+    // Use an existing account, because creating one would be a write.
     let read = cluster.person("writer").on("s3").run(&["history", ROOM, "--last", "1000"]);
     assert!(read.status.success() && read.objects.len() >= 20, "what it has is read: {read:?}");
     assert!(read.errors.contains("incomplete"), "it says that it lacks something: {read:?}");
 
-    // A server that does not answer hides no difference between the others.
+    // An unresponsive server must not hide differences between the others.
     cluster.signal("s2", Signal::SIGSTOP);
     let verified = cluster.person("ann").run(&["verify"]);
     cluster.signal("s2", Signal::SIGCONT);
@@ -190,7 +190,7 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     assert!(verified.errors.contains("no answer from s2"), "{verified:?}");
     assert_reads_alone(&cluster, "s3", ["s1", "s2"], 20);
 
-    // There is room again, and nobody does anything.
+    // Free the space. Recovery needs no operator action.
     volume.empty().expect("it was full");
     cluster.wait_state("s3", "ready");
     assert_eq!(cluster.pid("s3"), pid, "it is the same process");
@@ -200,7 +200,7 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
     said.insert("there is room".into());
     cluster.wait_converged();
 
-    // A restart while it is full harms nothing. It says so before anybody writes.
+    // Restarting on a full disk is safe, and the server reports it before the first write.
     volume.fill(SMALL_RESERVE_MIB / 8).expect("it is nearly full");
     cluster.signal("s3", Signal::SIGKILL);
     let before = cluster.log_of("s3").len();
@@ -219,10 +219,10 @@ fn a_full_disk_refuses_writes_serves_reads_and_recovers_by_itself() {
 }
 
 #[test]
-fn a_server_whose_log_takes_nothing_goes_on() {
+fn server_survives_unwritable_log() {
     let cluster = TestCluster::down(1);
     cluster.init();
-    // As on a full disk, or in a terminal that was closed.
+    // Simulates a full disk or a closed terminal.
     let mut full = Command::new("sh");
     full.args(["-c", "exec \"$@\" 2>/dev/full", "sh"]);
     let mut server = cluster.server("s1").inside(full).begun(&[]);
@@ -232,7 +232,7 @@ fn a_server_whose_log_takes_nothing_goes_on() {
 }
 
 #[test]
-fn servers_in_their_reserve_take_no_writes_and_go_on_replicating() {
+fn servers_below_disk_reserve_reject_writes_but_replicate() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["down"]);
     let volumes = on_small_volumes(&cluster, ["s2", "s3"]);
@@ -266,11 +266,11 @@ mod long {
     use super::*;
 
     #[test]
-    fn files_cut_torn_and_flipped_at_many_places_while_a_server_is_down_are_made_good() {
+    fn offline_corruption_at_many_offsets_is_repaired() {
         const SEED: u64 = 1;
         let cluster = TestCluster::up(3);
         let said = fill(&cluster, 300);
-        // What was said before is in tables, what is said now in a journal.
+        // Earlier messages are now in tables, and new ones go to a journal.
         cluster.ok(&["stop", "s3"]);
         cluster.ok(&["start", "s3"]);
         cluster.wait_converged();
@@ -281,7 +281,7 @@ mod long {
             cluster.ok(&["kill", "s3"]);
             let mut there = files_below(&cluster.server("s3").data().join("db"));
             there.retain(|file| fs::metadata(file).is_ok_and(|meta| meta.len() > 0));
-            // Journals, tables, what says which of them count: each in each way, at least twice.
+            // Corrupt journals, tables and manifests in each way at least twice.
             let kind = |file: &PathBuf| match file {
                 file if file.extension().is_some_and(|e| e == "jnl") => 0,
                 file if file.to_string_lossy().contains("/tables/") => 1,
@@ -290,14 +290,14 @@ mod long {
             there.retain(|file| kind(file) == round % 3);
             let harm = [Harm::Cut, Harm::Torn, Harm::Flipped][round / 3 % 3];
             let file = &there[rng.below(there.len() as u64) as usize];
-            // A journal is made longer than what is written to it.
+            // Journals are preallocated beyond their content.
             let content = fs::read(file).expect("it is there");
             let end = content.iter().rposition(|byte| *byte != 0).map_or(1, |last| last as u64 + 1);
             let at = rng.below(end);
             println!("round {round}: {harm:?} at {at} of {end} in {}", file.display());
             harm.happen(file, at);
             cluster.ok(&["start", "s3"]);
-            // Damage that was not read yet is found now; then all is well.
+            // Detect corruption that hasn't been read yet. After that the server must be healthy.
             eventually("s3 is whole again", LONG, || {
                 let ran = cluster.person("ann").run(&["verify"]);
                 ran.status.success().then_some(()).ok_or_else(|| format!("{ran:?}"))

@@ -1,4 +1,4 @@
-//! What the documentation tells people to type works, and what it points to exists.
+//! The commands in the documentation work, and its links resolve.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -11,7 +11,7 @@ fn read(file: &str) -> String {
     fs::read_to_string(repository().join(file)).unwrap_or_else(|why| panic!("{file}: {why}"))
 }
 
-/// A folder that looks like a fresh clone, built.
+/// A directory that looks like a fresh clone after a build.
 struct Clone(PathBuf);
 
 impl Clone {
@@ -27,8 +27,8 @@ impl Clone {
         Self(folder)
     }
 
-    /// Types lines into a shell there. Where the kernel allows it, on a network of its own, so
-    /// that nobody's cluster has the ports.
+    /// Runs shell commands in the clone. Uses a separate network namespace if the kernel allows it,
+    /// to avoid port conflicts.
     fn types(&self, lines: &str) -> Output {
         let alone = ["unshare", "--user", "--map-root-user", "--net"];
         let lo_up = ["ip", "link", "set", "lo", "up"];
@@ -63,13 +63,13 @@ impl Drop for Clone {
 }
 
 #[test]
-fn the_readme_can_be_typed_from_top_to_bottom() {
+fn readme_commands_run_in_order() {
     let blocks = code_blocks(&read("README.md"));
-    // What several people type in an evening is typed in `evening.rs`.
+    // The multi-user commands are covered by `readme_walkthrough.rs`.
     let blocks = blocks.iter().filter(|block| block.info != "sh evening");
     let (test, typed): (Vec<&Block>, Vec<&Block>) =
         blocks.partition(|block| block.info == "sh test");
-    // The one that runs this test.
+    // This is the command that runs this test.
     assert_eq!(
         test.iter().map(|block| block.code.as_str()).collect::<Vec<_>>(),
         ["scripts/test\n"]
@@ -90,9 +90,9 @@ fn the_readme_can_be_typed_from_top_to_bottom() {
 }
 
 #[test]
-fn each_script_answers_help_without_a_build() {
+fn scripts_print_help_without_building() {
     let clone = Clone::new("help");
-    // A command that calls cargo fails.
+    // Make any call to cargo fail.
     symlink("/bin/false", clone.0.join("cargo")).expect("a new folder");
     let path = format!("{}:{}", clone.0.display(), std::env::var("PATH").expect("a path"));
     let files = fs::read_dir(clone.0.join("scripts")).expect("scripts").flatten();
@@ -111,14 +111,14 @@ fn each_script_answers_help_without_a_build() {
 }
 
 #[test]
-fn help_is_the_programs_own_once_it_is_built() {
+fn help_comes_from_binary_once_built() {
     let done = Clone::new("options").types("scripts/chat send --help");
     let said = String::from_utf8_lossy(&done.stdout);
     assert!(said.contains("Usage: chatty send"), "{done:?}");
 }
 
 #[test]
-fn ci_runs_what_the_readme_says() {
+fn ci_matches_readme() {
     assert!(read(".ci/run").lines().any(|line| line == "exec scripts/test"));
 }
 
@@ -138,7 +138,7 @@ fn anchor(line: &str) -> Option<String> {
 }
 
 #[test]
-fn links_between_the_documents_lead_somewhere() {
+fn documentation_links_resolve() {
     for page in markdown_pages() {
         let text = fs::read_to_string(&page).expect("a page");
         let folder = page.parent().expect("a folder");
@@ -170,12 +170,12 @@ fn source_paths_in_the_documents_exist() {
 }
 
 #[test]
-fn two_tests_never_share_ports() {
+fn tests_never_share_ports() {
     let (one, two) = (Ports::take(), Ports::take());
     assert_ne!(one.base(), two.base());
 }
 
-/// Whether a source has a test of that name.
+/// Returns whether `source` defines a test with this name.
 fn has_test(source: &str, name: &str) -> bool {
     source.match_indices(&format!("fn {name}(")).any(|(at, _)| {
         let line = source[..at].rfind('\n').unwrap_or(0);
@@ -185,10 +185,10 @@ fn has_test(source: &str, name: &str) -> bool {
     })
 }
 
-/// Every word that looks like the name of a test in the page is one of a test that there is, and that runs at every
-/// commit.
+/// Every word in the document that looks like a test name must name an existing test that runs on
+/// every commit.
 #[test]
-fn the_guarantees_name_tests_that_exist_and_are_not_long() {
+fn guarantees_cite_existing_short_tests() {
     let page = read("docs/guarantees.md");
     let is_name = |text: &&str| {
         text.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
@@ -200,7 +200,7 @@ fn the_guarantees_name_tests_that_exist_and_are_not_long() {
         .flat_map(|folder| files_below(&repository().join(folder)))
         .filter(|file| file.extension().is_some_and(|extension| extension == "rs"))
         .map(|file| fs::read_to_string(file).expect("it is there"))
-        // The module `long` stands at the end.
+        // The `long` module is last in the file.
         .map(|source| source.split("\nmod long {").next().unwrap_or_default().to_owned())
         .collect();
     for name in named {
@@ -209,7 +209,7 @@ fn the_guarantees_name_tests_that_exist_and_are_not_long() {
 }
 
 #[test]
-fn the_protocols_tables_name_every_kind_that_the_code_has() {
+fn protocol_tables_list_every_kind() {
     use chatty_core::event::Body;
     use chatty_core::session::{Item, Request};
     use chatty_core::wire::Wire;
@@ -238,9 +238,10 @@ fn the_protocols_tables_name_every_kind_that_the_code_has() {
     assert_eq!(rows("Events"), events);
 }
 
-/// Whoever writes a client begins with these bytes. An older minor version in them would make it one that is told less.
+/// Client authors start from these bytes. With an older minor version, their client would receive
+/// less information.
 #[test]
-fn the_protocols_example_is_what_a_client_of_today_sends() {
+fn protocol_example_matches_current_client() {
     use chatty_core::session::{Attach, CLIENT_MINOR, Direct, Request};
     use chatty_core::vector::Vector;
     use chatty_core::wire::Wire as _;

@@ -1,4 +1,4 @@
-//! What comes through a pipe reaches the room or the person it is meant for, and nobody else.
+//! Piped input reaches its intended room or user, and nobody else.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::process::{Child, ChildStdin, ExitStatus, Stdio};
 
 use chatty_tests::{LONG, Person, TestCluster, eventually};
 
-/// A session that reads a pipe; what it says goes into files.
+/// A session that reads from a pipe, with its output redirected to files.
 struct Piped {
     child: Child,
     lines: Option<ChildStdin>,
@@ -44,7 +44,7 @@ impl Piped {
         });
     }
 
-    /// Ends the input; how the session ended, and what it said on standard error.
+    /// Closes the input and returns the exit status and standard error.
     #[track_caller]
     fn ends(mut self) -> (ExitStatus, String) {
         self.lines = None;
@@ -63,7 +63,7 @@ impl Drop for Piped {
 }
 
 #[test]
-fn lines_from_a_pipe_are_said_nowhere_after_a_kick() {
+fn piped_lines_are_not_sent_after_kick() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.ok(&["join", "work"]);
@@ -82,7 +82,7 @@ fn lines_from_a_pipe_are_said_nowhere_after_a_kick() {
 }
 
 #[test]
-fn a_line_after_a_join_that_failed_is_not_said_in_the_room_before() {
+fn line_after_failed_join_is_not_sent_to_previous_room() {
     let cluster = TestCluster::up(1);
     for join in ["/join @bob", "/join", "/dm nobody"] {
         let mut ann = Piped::start(&cluster, &cluster.person("ann"));
@@ -94,13 +94,13 @@ fn a_line_after_a_join_that_failed_is_not_said_in_the_room_before() {
 }
 
 #[test]
-fn a_conversation_stays_with_its_person_when_somebody_else_takes_the_name() {
+fn conversation_follows_user_when_nick_is_taken_over() {
     let cluster = TestCluster::up(1);
     let (bob, cyn) = (cluster.person("bob"), cluster.person("cyn"));
     bob.ok(&["join", "lobby"]);
     cyn.ok(&["join", "lobby"]);
     let mut ann = Piped::start(&cluster, &cluster.person("ann"));
-    // Each line is answered before the next one: once she sees who is there, bob is found.
+    // Lines are handled in order, so bob has been resolved once the member list appears.
     ann.types("/dm bob\n/who lobby");
     ann.shows("cyn");
 
@@ -114,7 +114,7 @@ fn a_conversation_stays_with_its_person_when_somebody_else_takes_the_name() {
 }
 
 #[test]
-fn somebody_in_no_room_is_found_by_name_and_nobody_else_is_written_to() {
+fn user_without_rooms_is_resolved_by_name_and_is_only_recipient() {
     let cluster = TestCluster::up(1);
     let (ann, zoe) = (cluster.person("ann"), cluster.person("zoe"));
     zoe.ok(&["rooms"]); // has an account now, and is nowhere
@@ -132,7 +132,7 @@ fn somebody_in_no_room_is_found_by_name_and_nobody_else_is_written_to() {
 }
 
 #[test]
-fn lines_without_a_room_end_with_an_error() {
+fn lines_without_room_exit_with_error() {
     let cluster = TestCluster::up(1);
     let mut ann = Piped::start(&cluster, &cluster.person("ann"));
     ann.types("is anybody there?");

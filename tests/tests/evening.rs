@@ -1,15 +1,15 @@
-//! The first evening of a club, by somebody who has only the README: what he types stands there, word for word.
+//! A club's first evening, by a user who has only the README. Every command appears there verbatim.
 
 use std::fs;
 
 use chatty_tests::{Browser, Page, Person, TestCluster, code_blocks, repository, text};
 use serde_json::Value;
 
-/// The private room that the README makes.
+/// The private room created in the README.
 const ROOM: &str = "committee";
 const PASSWORD: &str = "correct horse";
 
-/// The words of the README for one of its commands.
+/// Returns the arguments that the README gives for `command`.
 #[track_caller]
 fn readme(command: &str) -> Vec<String> {
     let page = fs::read_to_string(repository().join("README.md")).expect("it is there");
@@ -22,7 +22,7 @@ fn readme(command: &str) -> Vec<String> {
     line.split_whitespace().map(str::to_owned).collect()
 }
 
-/// Types a command, and then what it asks for, if anything; gives what it printed.
+/// Runs a command, answers its prompt if any, and returns its output.
 #[track_caller]
 fn types(person: &Person, words: &[String], asked: &str) -> Vec<Value> {
     let words: Vec<&str> = words.iter().map(String::as_str).chain(["--json"]).collect();
@@ -32,7 +32,7 @@ fn types(person: &Person, words: &[String], asked: &str) -> Vec<Value> {
     printed.lines().map(|line| serde_json::from_str(line).expect("JSON")).collect()
 }
 
-/// Starts three servers; gives the link that is printed for their owner.
+/// Starts three servers and returns the printed owner link.
 #[track_caller]
 fn starts_servers(cluster: &TestCluster) -> String {
     let up = cluster.script(&["up", "--port", &cluster.base_port().to_string()]);
@@ -41,7 +41,7 @@ fn starts_servers(cluster: &TestCluster) -> String {
     link.unwrap_or_else(|| panic!("no link: {up:?}")).trim().to_owned()
 }
 
-/// The invitation that lets four friends in: for programs, and for the page.
+/// Creates an invitation for four users and returns its CLI and browser links.
 #[track_caller]
 fn invites(cluster: &TestCluster, ann: &Person) -> [String; 2] {
     let made = types(ann, &readme("invite"), "");
@@ -54,14 +54,14 @@ fn invites(cluster: &TestCluster, ann: &Person) -> [String; 2] {
     })
 }
 
-/// A friend comes in with the program.
+/// Accepts the invitation with the CLI.
 #[track_caller]
 fn accepts(friend: &Person, link: &str) {
     let told = types(friend, &readme("accept"), link);
     assert_eq!((&told[0]["type"], &told[0]["nick"]), (&"accepted".into(), &friend.nick().into()));
 }
 
-/// Another one does in a browser, if there is one here.
+/// Accepts the invitation in a browser, if one is available.
 #[track_caller]
 fn opens<'a>(
     browser: Option<&'a Browser>,
@@ -78,7 +78,7 @@ fn opens<'a>(
     Some(page)
 }
 
-/// Four friends come in by one link: bob and dan with the program, cid and eve in a browser.
+/// Admits four users with one link: bob and dan with the CLI, cid and eve in a browser.
 #[track_caller]
 fn lets_friends_in<'a>(
     cluster: &TestCluster,
@@ -91,7 +91,7 @@ fn lets_friends_in<'a>(
     (friends, ["cid", "eve"].map(|nick| opens(browser, &cluster.person(nick), &links)))
 }
 
-/// Of those in a browser cid is in the private room, and eve is told nothing of it.
+/// Checks that cid's browser shows the private room and eve's shows no trace of it.
 #[track_caller]
 fn read_on([cid, eve]: &[Option<Page<'_>>; 2]) {
     if let (Some(cid), Some(eve)) = (cid, eve) {
@@ -102,7 +102,7 @@ fn read_on([cid, eve]: &[Option<Page<'_>>; 2]) {
     }
 }
 
-/// Makes a private room, and puts somebody out who watches it at that moment.
+/// Creates a private room and kicks a user who is currently tailing it.
 #[track_caller]
 fn puts_out(cluster: &TestCluster, ann: &Person, dan: &Person) {
     cluster.wait_converged();
@@ -122,7 +122,7 @@ fn puts_out(cluster: &TestCluster, ann: &Person, dan: &Person) {
     }
 }
 
-/// Goes on at another computer; somebody who finds the laptop cannot.
+/// Logs in on another computer and checks that the lost laptop is locked out.
 #[track_caller]
 fn loses_laptop(cluster: &TestCluster, laptop: &Person) -> Person {
     types(laptop, &readme("register"), PASSWORD);
@@ -142,7 +142,7 @@ fn loses_laptop(cluster: &TestCluster, laptop: &Person) -> Person {
 }
 
 #[test]
-fn a_club_needs_nothing_but_the_readme_on_its_first_evening() {
+fn readme_covers_first_time_setup() {
     let cluster = TestCluster::down(3);
     let link = starts_servers(&cluster);
     let laptop = cluster.person("ann").at("laptop");

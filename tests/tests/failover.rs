@@ -1,4 +1,4 @@
-//! How long a client is without a server. Nothing else runs beside these: they measure time.
+//! How long a client is without a server. These tests measure time, so they run alone.
 
 use std::time::{Duration, Instant};
 
@@ -7,14 +7,14 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
-/// `scripts/rounds kill` measures a hundred.
+/// `scripts/rounds kill` measures 100 kills.
 const KILLS: usize = 5;
 
 fn server_of(receipt: &Value) -> String {
     receipt["server"].as_str().expect("a receipt names the server").into()
 }
 
-/// The server that took the newest message.
+/// Returns the server that accepted the latest message.
 fn attached_to(flow: &mut Flow, text: &str) -> String {
     let line = flow.line(text);
     server_of(&flow.acknowledged(line).1)
@@ -28,7 +28,7 @@ fn report(what: &str, times: &mut [Duration]) -> Duration {
 }
 
 #[test]
-fn a_sender_whose_server_is_killed_is_acknowledged_by_another_within_300_ms() {
+fn sender_fails_over_within_300_ms() {
     let cluster = TestCluster::up(3);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     let mut times = Vec::new();
@@ -50,12 +50,12 @@ fn a_sender_whose_server_is_killed_is_acknowledged_by_another_within_300_ms() {
 }
 
 #[test]
-fn a_silent_reader_whose_server_is_killed_hears_the_next_message_within_300_ms() {
+fn idle_reader_fails_over_within_300_ms() {
     let cluster = TestCluster::up(3);
     let tail = cluster.person("bob").on("s1").tail(ROOM);
     let mut times = Vec::new();
     for round in 0..KILLS {
-        // A sender on a server that is not the reader's.
+        // The sender uses a different server than the reader.
         let server = reader_is_on(&cluster);
         let other = cluster.names().into_iter().find(|name| *name != server).expect("three");
         let mut flow = cluster.person("ann").on(&other).flow(ROOM);
@@ -77,7 +77,7 @@ fn a_silent_reader_whose_server_is_killed_hears_the_next_message_within_300_ms()
     assert!(median <= Duration::from_millis(300), "{times:?}");
 }
 
-/// The server that the reader's session is on now.
+/// Returns the server that the reader is currently connected to.
 fn reader_is_on(cluster: &TestCluster) -> String {
     chatty_tests::eventually("the reader is on one server", chatty_tests::SHORT, || {
         let people = cluster.person("watcher").ok(&["who", ROOM]);
@@ -91,7 +91,7 @@ fn reader_is_on(cluster: &TestCluster) -> String {
 }
 
 #[test]
-fn a_client_whose_server_falls_silent_talks_again_within_3_seconds() {
+fn client_leaves_unresponsive_server_within_3_seconds() {
     let cluster = TestCluster::up(3);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     let mut times = Vec::new();
@@ -114,7 +114,7 @@ fn a_client_whose_server_falls_silent_talks_again_within_3_seconds() {
 }
 
 #[test]
-fn a_built_cluster_is_up_in_under_3_seconds() {
+fn prebuilt_cluster_starts_within_3_seconds() {
     let cluster = TestCluster::down(3);
     let began = Instant::now();
     cluster.start_all();

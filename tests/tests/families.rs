@@ -1,11 +1,11 @@
-//! Servers that are found at addresses of IPv4, at others of IPv6, and by names.
+//! Servers addressed by IPv4, by IPv6 and by host name.
 
 use std::net::UdpSocket;
 
 use chatty_tests::TestCluster;
 
 #[test]
-fn servers_of_both_families_and_one_with_a_name_link_and_talk() {
+fn ipv4_ipv6_and_hostname_servers_form_cluster() {
     if UdpSocket::bind("[::1]:0").is_err() {
         eprintln!("not tested: this machine has no IPv6");
         return;
@@ -16,7 +16,7 @@ fn servers_of_both_families_and_one_with_a_name_link_and_talk() {
     let servers = [
         format!("s1=[::1]:{port}"),
         format!("s2=127.0.0.1:{}", port + 1),
-        // From `/etc/hosts`, of one family or both.
+        // Resolved through `/etc/hosts`, to one or both address families.
         format!("s3=localhost:{}", port + 2),
     ];
     let mut arguments = vec!["init", "--dir", dir.to_str().expect("a readable path")];

@@ -1,4 +1,4 @@
-//! Servers are killed, frozen and wiped while people talk: nobody loses a word.
+//! Servers are killed, frozen and wiped under load, and no message is lost.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
-/// Clients of all three servers: one that shows the room and one that sends, on each.
+/// One reader and one sender on each of the three servers.
 struct Crowd {
     tails: Vec<Tail>,
     load: Load,
@@ -23,18 +23,18 @@ impl Crowd {
         Self { tails, load: Load::begin(cluster, ROOM) }
     }
 
-    /// Says this many lines.
+    /// Sends the given number of messages.
     fn say(&mut self, lines: usize) {
         self.load.send(lines, || true);
     }
 
-    /// Ends all senders; gives what they said, all of it acknowledged.
+    /// Stops all senders and returns their messages, all of which were acknowledged.
     #[track_caller]
     fn finish(&mut self) -> BTreeSet<String> {
         self.load.finish().into_keys().collect()
     }
 
-    /// Every reader shows exactly that history, once sorted.
+    /// Asserts that every reader's output, once sorted, equals `history`.
     #[track_caller]
     fn all_show(&self, history: &[Value]) {
         for tail in &self.tails {
@@ -55,7 +55,7 @@ fn assert_each_once(history: &[Value], acknowledged: &BTreeSet<String>) {
 }
 
 #[test]
-fn a_server_is_killed_while_200_messages_a_second_flow_and_nobody_loses_or_doubles_a_word() {
+fn server_kill_at_200_messages_per_second_causes_no_loss_or_duplicates() {
     let cluster = TestCluster::up(3);
     let mut crowd = Crowd::gather(&cluster);
 
@@ -76,8 +76,8 @@ fn a_server_is_killed_while_200_messages_a_second_flow_and_nobody_loses_or_doubl
     crowd.all_show(&history);
 }
 
-/// The processes of all servers, to be killed without a moment's delay: what was acknowledged a
-/// millisecond ago must be on the disks.
+/// Returns all server PIDs so that they can be killed with no delay. A message acknowledged a
+/// millisecond earlier must already be on disk.
 fn processes(cluster: &TestCluster) -> Vec<Pid> {
     cluster.names().iter().map(|server| cluster.pid(server)).collect()
 }
@@ -90,7 +90,7 @@ fn kill_at_once(processes: &[Pid]) {
 }
 
 #[test]
-fn all_three_killed_at_once_have_every_replicated_message_when_they_are_back() {
+fn replicated_messages_survive_killing_all_servers() {
     let cluster = TestCluster::up(3);
     let servers = processes(&cluster);
     let mut crowd = Crowd::gather(&cluster);
@@ -104,7 +104,8 @@ fn all_three_killed_at_once_have_every_replicated_message_when_they_are_back() {
     assert!(cluster.status().iter().all(|server| server["state"] == "down"));
     cluster.start_all();
 
-    // The senders are still there: they reconnect and deliver what was on its way, and nothing that was replicated.
+    // The senders are still running. They reconnect and resend pending messages, but not replicated
+    // ones.
     let acknowledged = crowd.finish();
     let history = cluster.one_history(ROOM);
     assert_each_once(&history, &acknowledged);
@@ -112,7 +113,7 @@ fn all_three_killed_at_once_have_every_replicated_message_when_they_are_back() {
 }
 
 #[test]
-fn all_three_killed_at_once_without_any_client_left_keep_what_was_replicated() {
+fn replicated_messages_survive_killing_all_servers_and_clients() {
     let cluster = TestCluster::up(3);
     let servers = processes(&cluster);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
@@ -131,7 +132,7 @@ fn all_three_killed_at_once_without_any_client_left_keep_what_was_replicated() {
 }
 
 #[test]
-fn a_wiped_server_comes_back_whole() {
+fn wiped_server_recovers_all_data() {
     let cluster = TestCluster::up(3);
     let mut flow = cluster.person("ann").on("s2").flow(ROOM);
     for i in 0..500 {
@@ -150,7 +151,7 @@ fn a_wiped_server_comes_back_whole() {
 }
 
 #[test]
-fn a_stopped_server_that_is_wiped_stays_stopped_and_comes_back_whole() {
+fn stopped_server_stays_stopped_after_wipe_and_recovers() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say(ROOM, "before");
     cluster.ok(&["stop", "s3"]);
@@ -164,7 +165,7 @@ fn a_stopped_server_that_is_wiped_stays_stopped_and_comes_back_whole() {
 }
 
 #[test]
-fn a_server_that_stands_still_until_the_others_give_it_up_rejoins_without_harm() {
+fn paused_server_rejoins_after_peers_time_out() {
     let cluster = TestCluster::up(3);
     let mut crowd = Crowd::gather(&cluster);
     crowd.say(200);
@@ -181,7 +182,7 @@ fn a_server_that_stands_still_until_the_others_give_it_up_rejoins_without_harm()
 }
 
 #[test]
-fn a_server_started_alone_answers_and_takes_messages_that_the_others_get_later() {
+fn server_started_alone_accepts_messages_and_replicates_later() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say(ROOM, "to all");
     cluster.ok(&["down"]);
@@ -196,12 +197,12 @@ fn a_server_started_alone_answers_and_takes_messages_that_the_others_get_later()
 }
 
 #[test]
-fn what_a_minority_took_reaches_the_others_late_and_in_its_place() {
+fn minority_messages_arrive_late_in_correct_order() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").on("s1").say(ROOM, "to all");
     cluster.person("bob").on("s3").say(ROOM, "and me");
     cluster.wait_converged();
-    // Who reads on the other side hears nothing of it: she stands still while only s3 is there.
+    // The reader on the other side sees none of this, because it is paused while only s3 is up.
     let tail = cluster.person("eve").on("s1").tail(ROOM);
     tail.signal(Signal::SIGSTOP);
     cluster.ok(&["kill", "s1", "s2"]);
@@ -210,7 +211,7 @@ fn what_a_minority_took_reaches_the_others_late_and_in_its_place() {
     assert_eq!(receipt["level"], "stored", "{receipt}");
     cluster.ok(&["kill", "s3"]);
 
-    // Meanwhile the others go on without it, for more than the second that makes a line late.
+    // The others continue without s3 for longer than the one-second threshold for late messages.
     cluster.ok(&["start", "s1", "s2"]);
     tail.signal(Signal::SIGCONT);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
@@ -230,12 +231,12 @@ fn what_a_minority_took_reaches_the_others_late_and_in_its_place() {
     let mut expected = vec!["to all".to_owned(), "and me".into(), "alone".into()];
     expected.extend((1..=count).map(|nth| format!("meanwhile {nth}")));
     assert_eq!(texts(&history), expected);
-    // Sorted as they stand, the reader's lines are the same.
+    // Sorted by key, the reader's messages match.
     assert_eq!(texts(&tail.sorted()), expected[2..]);
 }
 
 #[test]
-fn five_servers_lose_two_and_go_on_replicating() {
+fn five_servers_keep_replicating_after_losing_two() {
     let cluster = TestCluster::up(5);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
     let tail = cluster.person("bob").on("s5").tail(ROOM);
@@ -252,14 +253,14 @@ fn five_servers_lose_two_and_go_on_replicating() {
     assert_eq!(texts(&cluster.one_history(ROOM)), ["five", "three"]);
 }
 
-/// Whether a process has ended, also while nobody has asked for its end.
+/// Checks that a process has exited, even if it hasn't been reaped.
 fn has_ended(process: Pid) -> Result<(), String> {
     let stat = std::fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default();
     if stat.is_empty() || stat.contains(") Z ") { Ok(()) } else { Err(stat) }
 }
 
 #[test]
-fn a_server_stopped_gracefully_sends_its_clients_elsewhere_and_ends_within_two_seconds() {
+fn graceful_stop_redirects_clients_and_exits_within_two_seconds() {
     let cluster = TestCluster::up(3);
     let tail = cluster.person("bob").on("s1").tail(ROOM);
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);

@@ -14,12 +14,12 @@ enum Screen {
 }
 
 #[test]
-fn a_chat_without_guests_is_set_up_on_a_desktop() {
+fn invite_only_chat_setup_on_desktop() {
     set_up_a_chat(Screen::Desktop);
 }
 
 #[test]
-fn a_chat_without_guests_is_set_up_on_a_phone() {
+fn invite_only_chat_setup_on_phone() {
     set_up_a_chat(Screen::Phone);
 }
 

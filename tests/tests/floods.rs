@@ -1,5 +1,5 @@
-//! Too much load: a flood is held back, slow ones are left behind and catch up, nobody else is hurt, and every word is
-//! there once.
+//! Overload: floods are throttled, slow clients fall behind and catch up, other users are
+//! unaffected, and every message appears once.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -9,13 +9,13 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
-/// Messages a second that are let through, of one session or into one room.
+/// Rate limit in messages per second, per session or per room.
 const RATE: u32 = 100;
-/// As many are let through at once before that rate counts.
+/// Number of messages allowed before the rate limit applies.
 const BURST: u32 = RATE;
 const LINES: u32 = 600;
 
-/// No faster than that: what is beyond the burst takes its time.
+/// Returns the minimum time needed to send the messages beyond the burst.
 fn at_the_rate() -> Duration {
     Duration::from_secs(1) * (LINES - BURST) / RATE
 }
@@ -27,7 +27,7 @@ fn assert_each_once(history: &[Value], said: &BTreeSet<String>) {
     assert_eq!(&there, said, "all of it is there");
 }
 
-/// Somebody in another room of that server is answered while the flood is under way.
+/// Asserts that a user in another room on the same server is served during the flood.
 #[track_caller]
 fn another_room_is_served(cluster: &TestCluster, server: &str, floods: &[Flow]) {
     cluster.person("bob").on(server).say("elsewhere", "do you hear me?");
@@ -36,7 +36,7 @@ fn another_room_is_served(cluster: &TestCluster, server: &str, floods: &[Flow]) 
 }
 
 #[test]
-fn a_client_that_floods_is_held_to_its_rate_and_all_it_says_is_there_once() {
+fn flooding_client_is_rate_limited_without_loss_or_duplicates() {
     let cluster = TestCluster::up_with(1, &[("# session_rate = 1000", "session_rate = 100")]);
     let mut flood = cluster.person("ann").on("s1").flow(ROOM);
     let began = Instant::now();
@@ -52,7 +52,7 @@ fn a_client_that_floods_is_held_to_its_rate_and_all_it_says_is_there_once() {
 }
 
 #[test]
-fn a_room_that_is_flooded_by_many_is_held_to_its_rate_and_all_of_it_is_there_once() {
+fn flooded_room_is_rate_limited_without_loss_or_duplicates() {
     let cluster = TestCluster::up_with(1, &[("# room_rate = 10000", "room_rate = 100")]);
     let flow = |nth| cluster.person(&format!("ann{nth}")).on("s1").flow(ROOM);
     let mut floods: Vec<Flow> = (0..6).map(flow).collect();
@@ -72,13 +72,13 @@ fn a_room_that_is_flooded_by_many_is_held_to_its_rate_and_all_of_it_is_there_onc
     assert_each_once(&cluster.one_history(ROOM), &said);
 }
 
-/// A long line: some hundred of them fill what waits for a slow client or server.
+/// Builds a long message. A few hundred fill the send queue for a slow client or peer.
 fn long(who: &str, nth: u32) -> String {
     format!("{who} {nth} {}", "x".repeat(16_000))
 }
 
 #[test]
-fn a_client_that_takes_nothing_is_left_behind_and_shows_all_of_it_once_when_it_goes_on() {
+fn stalled_client_catches_up_without_loss_or_duplicates() {
     let cluster =
         TestCluster::up_with(1, &[("# session_queue_kib = 1024", "session_queue_kib = 64")]);
     let slow = cluster.person("slow").on("s1").tail(ROOM);
@@ -107,7 +107,7 @@ fn a_client_that_takes_nothing_is_left_behind_and_shows_all_of_it_once_when_it_g
 }
 
 #[test]
-fn a_server_that_takes_nothing_loses_what_waits_for_it_and_asks_for_all_of_it_when_it_goes_on() {
+fn stalled_peer_refetches_dropped_entries() {
     let cluster = TestCluster::up_with(3, &[("# live_queue_kib = 8192", "live_queue_kib = 512")]);
     let mut flows: Vec<Flow> =
         ["s1", "s2"].iter().map(|s| cluster.person(s).on(s).flow(ROOM)).collect();

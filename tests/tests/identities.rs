@@ -1,5 +1,5 @@
-//! Disks that are not what they say: a data folder that runs twice, an older state of one put back,
-//! the disk that a slot had before.
+//! Disks with a false identity: a duplicated data folder, a rolled-back one, and a server's former
+//! disk.
 
 use std::fs;
 use std::path::PathBuf;
@@ -10,12 +10,13 @@ use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
-/// Whether a line has all of these.
+/// Returns a predicate that matches lines containing all of `words`.
 fn has(words: &[&str]) -> impl Fn(&str) -> bool {
     move |line: &str| words.iter().all(|word| line.contains(word))
 }
 
-/// Starts a server by hand from the copy of the folder of `s3`, on a port that no server of the cluster has.
+/// Starts a server manually from a copy of the `s3` directory, on a port that the cluster doesn't
+/// use.
 #[track_caller]
 fn run_copy(cluster: &TestCluster, folder: PathBuf) -> Server {
     let copied = Server::in_folder(folder);
@@ -24,13 +25,13 @@ fn run_copy(cluster: &TestCluster, folder: PathBuf) -> Server {
     copied.begun(&[])
 }
 
-/// How often a server took a connection as the link to s3.
+/// Counts how often a server accepted a connection as its link to s3.
 fn links_to_s3(log: &str) -> usize {
     log.lines().filter(|line| line.contains("linked") && line.contains("peer=s3")).count()
 }
 
 #[test]
-fn a_copied_data_folder_is_refused_while_the_original_runs_and_a_restart_is_not() {
+fn copied_data_directory_is_rejected_but_restart_is_accepted() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say(ROOM, "before the copy");
     let folder = cluster.folder().join("copy");
@@ -69,7 +70,7 @@ fn a_copied_data_folder_is_refused_while_the_original_runs_and_a_restart_is_not(
 }
 
 #[test]
-fn the_disk_that_a_slot_had_before_is_refused_and_the_link_to_the_new_one_stays() {
+fn replaced_disk_is_rejected_without_dropping_current_link() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say(ROOM, "on the old disk");
     let folder = cluster.folder().join("old");
@@ -93,7 +94,7 @@ fn the_disk_that_a_slot_had_before_is_refused_and_the_link_to_the_new_one_stays(
     cluster.wait_linked();
 }
 
-/// Says something on one of two servers while the third is away: replicated only with both.
+/// Sends a message while one server is down, so that replication needs both remaining servers.
 #[track_caller]
 fn say_without(cluster: &TestCluster, away: &str, on: &str, what: &str) -> Value {
     cluster.ok(&["stop", away]);
@@ -104,7 +105,7 @@ fn say_without(cluster: &TestCluster, away: &str, on: &str, what: &str) -> Value
 }
 
 #[test]
-fn a_folder_put_back_from_a_backup_counts_for_nothing_until_it_is_wiped() {
+fn rolled_back_data_directory_is_fenced_until_wiped() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say(ROOM, "before the backup");
     cluster.wait_converged();

@@ -1,4 +1,4 @@
-//! What `send` and `dm` make of standard input: lines, or one message, in the encodings that files have.
+//! How `send` and `dm` read standard input: as lines or as one message, in common file encodings.
 
 use chatty_tests::{TestCluster, text};
 
@@ -8,7 +8,7 @@ fn texts(cluster: &TestCluster) -> Vec<String> {
 }
 
 #[test]
-fn a_file_of_windows_is_said_line_by_line_without_its_mark_and_its_blank_lines() {
+fn windows_file_is_sent_without_bom_and_blank_lines() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let lines = ["send", "room", "--stdin", "--json"];
@@ -30,7 +30,7 @@ fn a_file_of_windows_is_said_line_by_line_without_its_mark_and_its_blank_lines()
 }
 
 #[test]
-fn a_dash_says_all_of_standard_input_as_one_message() {
+fn dash_sends_stdin_as_one_message() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let done = ann.feed(&["send", "room", "-"], b"one\n\ntwo\n");
@@ -50,7 +50,7 @@ fn a_dash_says_all_of_standard_input_as_one_message() {
 }
 
 #[test]
-fn lines_of_only_whitespace_are_skipped_and_a_room_may_start_with_a_hash() {
+fn whitespace_lines_are_skipped_and_room_may_start_with_hash() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.ok(&["join", "#room"]);

@@ -31,7 +31,7 @@ fn secret(link: &str) -> &str {
     link.rsplit_once('/').expect("a link").1
 }
 
-/// What the web app of s1 is told about a link.
+/// Fetches the link preview that s1 serves to the web app.
 #[track_caller]
 fn preview(cluster: &TestCluster, link: &str) -> Value {
     let address = cluster.page("s1");
@@ -80,7 +80,7 @@ fn invitations_are_listed_and_revoked_on_every_server() {
 }
 
 #[test]
-fn browser_links_have_the_same_address_whichever_server_creates_them() {
+fn browser_link_address_is_same_on_every_server() {
     let cluster = TestCluster::down(2);
     let printed = String::from_utf8_lossy(&cluster.init().stderr).into_owned();
     let address = cluster.page("s1");
@@ -97,7 +97,7 @@ fn browser_links_have_the_same_address_whichever_server_creates_them() {
 }
 
 #[test]
-fn links_of_the_last_release_are_revoked_once_every_server_is_upgraded() {
+fn links_from_last_release_are_revoked_after_full_upgrade() {
     let cluster = TestCluster::down(2);
     let Some(released) = Release::Second.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);

@@ -1,15 +1,15 @@
-//! Direct messages that a script was shown still wait for the person.
+//! Direct messages that a script received stay unread for the user.
 
 use chatty_tests::{Person, Terminal, TestCluster, text};
 
-/// The texts of the direct messages that a script is shown.
+/// Returns the texts of the direct messages shown to a script.
 fn tails(person: &Person) -> Vec<String> {
     let shown = person.ok(&["tail", "lobby", "--until-idle", "1"]);
     shown.iter().filter(|object| object["type"] == "dm").map(|dm| text(dm).to_owned()).collect()
 }
 
 #[test]
-fn what_a_script_was_shown_waits_for_the_person_and_then_for_nobody() {
+fn script_output_does_not_mark_messages_read_but_session_does() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
@@ -20,7 +20,7 @@ fn what_a_script_was_shown_waits_for_the_person_and_then_for_nobody() {
     assert_eq!(tails(&bob.on("s3")), [] as [&str; 0], "a script is shown it once");
     cluster.ok(&["kill", "s2"]);
 
-    // He lands where somebody calls him, and goes to the lobby.
+    // The session opens where the user is mentioned, then switches to the lobby.
     let session = Terminal::start(&bob.on("s3"));
     session.shows("call me");
     session.press("M-1");

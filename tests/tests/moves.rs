@@ -1,5 +1,6 @@
-//! Servers are stopped one after the other while people talk, and people spread over them again: nobody notices. What
-//! one stop and a rolling restart do is tried at every commit, in `faults.rs` and `operate.rs`.
+//! Servers are stopped one after another under load, and clients are rebalanced without noticing. A
+//! single stop and a rolling restart are tested at every commit, in `faults.rs` and
+//! `maintenance.rs`.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -11,7 +12,8 @@ use serde_json::Value;
 
 const ROOM: &str = "lobby";
 
-/// Sends a line every 5 ms until told to stop; gives how many, and what it said on standard error.
+/// Sends a message every 5 ms until `over` is set. Returns the count and the client's standard
+/// error.
 fn send_until_over(person: &Person, over: &AtomicBool) -> (usize, String) {
     let mut flow = person.flow(ROOM);
     let mut lines = 0;
@@ -24,14 +26,14 @@ fn send_until_over(person: &Person, over: &AtomicBool) -> (usize, String) {
     (lines, flow.said())
 }
 
-/// The only words are which server it goes on at.
+/// Asserts that the output contains only notices about switching servers.
 #[track_caller]
 fn assert_quiet(said: &str) {
     let loud: Vec<_> = said.lines().filter(|line| !line.starts_with("connected to s")).collect();
     assert!(loud.is_empty(), "{loud:?}");
 }
 
-/// How many clients each server has.
+/// Returns the number of clients on each server.
 fn clients(cluster: &TestCluster) -> Vec<u64> {
     let sessions = |status: &Value| status["sessions"].as_u64().unwrap_or_default();
     cluster.status().iter().map(sessions).collect()
@@ -41,7 +43,7 @@ mod long {
     use super::*;
 
     #[test]
-    fn clients_of_a_server_that_stops_move_without_an_error() {
+    fn clients_of_stopping_server_move_without_errors() {
         let cluster = TestCluster::up(3);
         let over = Arc::new(AtomicBool::new(false));
         let tails: Vec<_> = cluster
@@ -94,9 +96,9 @@ mod long {
     }
 
     #[test]
-    fn after_a_rolling_restart_under_load_the_clients_spread_again_and_nobody_notices() {
+    fn clients_rebalance_transparently_after_rolling_restart() {
         const CLIENTS: u64 = 60;
-        /// Nobody waits longer for what he said, or for what others said.
+        /// Maximum allowed delay for an acknowledgment or a delivery.
         const INTERRUPTION_MS: f64 = 1000.0;
         let cluster =
             TestCluster::up_with(3, &[("# settled_seconds = 120", "settled_seconds = 5")]);
@@ -105,7 +107,7 @@ mod long {
         let load = cluster.person("load").command(&bench).stdout(Stdio::piped()).spawn();
         let load = load.expect("chatty runs");
         let all_here = |counts: &[u64]| counts.iter().sum::<u64>() == CLIENTS;
-        // A third each, but for those whose server took too long to answer the first time.
+        // Each server has a third, except for clients whose first server responded too slowly.
         let is_spread = |counts: &[u64]| {
             all_here(counts) && counts.iter().all(|n| n.abs_diff(CLIENTS / 3) <= 8)
         };
@@ -135,7 +137,8 @@ mod long {
         }
         let logs: String = cluster.names().iter().map(|server| cluster.log_of(server)).collect();
         assert!(!logs.contains("ERROR"), "{logs}");
-        // Each count goes to a third, so as many are asked as were above it, and nobody twice.
+        // Each server converges to a third, so only the excess clients are asked to move, each at
+        // most once.
         let asked = logs.lines().filter_map(|line| line.split_once("is balanced again: ")).map(
             |(_, rest)| {
                 rest.split(' ')

@@ -1,4 +1,4 @@
-//! Rooms under their names: any spelling, another name, none at all, and what a mistyped one makes.
+//! Room names: spelling variants, renaming, unnamed rooms and typos.
 
 use chatty_tests::{LONG, Person, Terminal, TestCluster, eventually, released_programs, texts};
 
@@ -12,7 +12,7 @@ fn joins(person: &Person, room: &str) {
 }
 
 #[test]
-fn a_name_typed_on_a_mac_and_on_linux_is_one_room_and_one_nick() {
+fn nfc_and_nfd_names_are_same_room_and_nick() {
     let cluster = TestCluster::up(3);
     let (mac, linux) = ("cafe\u{301}", "caf\u{e9}");
     cluster.person("ann").on("s1").say(mac, "from a Mac");
@@ -30,7 +30,7 @@ fn a_name_typed_on_a_mac_and_on_linux_is_one_room_and_one_nick() {
 }
 
 #[test]
-fn a_renamed_room_is_found_by_both_names_on_every_server_and_after_a_restart() {
+fn renamed_room_resolves_by_both_names_everywhere_and_after_restart() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     ann.say("tea", "hello");
@@ -52,7 +52,7 @@ fn a_renamed_room_is_found_by_both_names_on_every_server_and_after_a_restart() {
 }
 
 #[test]
-fn a_deleted_room_is_gone_from_every_server_and_its_name_makes_a_new_one() {
+fn deleted_room_is_removed_everywhere_and_name_is_reusable() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     ann.say("tea", "old");
@@ -89,7 +89,7 @@ fn a_deleted_room_is_gone_from_every_server_and_its_name_makes_a_new_one() {
 }
 
 #[test]
-fn programs_of_the_first_release_talk_in_a_renamed_and_in_a_refounded_room() {
+fn first_release_clients_work_in_renamed_and_recreated_rooms() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
     let (ann, old) = (cluster.person("ann"), cluster.person("old").with(&released));
@@ -102,9 +102,10 @@ fn programs_of_the_first_release_talk_in_a_renamed_and_in_a_refounded_room() {
     joins(&ann, "work");
     cluster.wait_converged();
 
-    // By the old name and by the new one; its own line is no stranger's.
+    // Use both the old and the new name. The client must recognize its own message.
     for room in ["tea", "soup", "work"] {
-        // Somebody else each time: who was cut off a moment ago still seems to have the room open.
+        // Use a different user each time, because one who just disconnected still appears to have
+        // the room open.
         let old = cluster.person(&format!("old-{room}")).with(&released);
         let tail = old.tail(room);
         ann.say(room, &format!("to {room}"));
@@ -119,7 +120,7 @@ fn programs_of_the_first_release_talk_in_a_renamed_and_in_a_refounded_room() {
 }
 
 #[test]
-fn a_program_of_the_first_release_goes_on_in_a_renamed_room_when_its_server_dies() {
+fn first_release_client_fails_over_in_renamed_room() {
     let cluster = TestCluster::up(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
     let (ann, old) = (cluster.person("ann").on("s2"), cluster.person("old").with(&released));
@@ -136,7 +137,7 @@ fn a_program_of_the_first_release_goes_on_in_a_renamed_room_when_its_server_dies
 }
 
 #[test]
-fn whoever_mistypes_a_room_at_a_terminal_is_told_how_to_take_it_back() {
+fn terminal_explains_how_to_undo_mistyped_room() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.say("lobby", "hello");
@@ -159,7 +160,7 @@ fn whoever_mistypes_a_room_at_a_terminal_is_told_how_to_take_it_back() {
 }
 
 #[test]
-fn an_outsider_cannot_capture_a_private_room_by_taking_its_former_name() {
+fn outsider_cannot_capture_private_room_via_former_name() {
     let cluster = TestCluster::up(1);
     let [ann, bob, eve] = ["ann", "bob", "eve"].map(|nick| cluster.person(nick));
     bob.ok(&["rooms"]);

@@ -1,5 +1,5 @@
-//! Servers on machines of their own: three network namespaces on a bridge, each with its own file
-//! system and firewall (`tests/machines.sh`; needs root). `scripts/test` runs these apart.
+//! Servers on separate virtual hosts: three network namespaces on a bridge, each with its own file
+//! system and firewall (`tests/machines.sh`; needs root). `scripts/test` runs these separately.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -11,7 +11,8 @@ use chatty_tests::{Block, code_blocks, programs, repository};
 #[path = "namespaces/page.rs"]
 mod page;
 
-/// Three machines and a home computer; what home types is collected first.
+/// Three simulated servers and an admin workstation. The workstation's commands are collected into
+/// a script first.
 struct Machines {
     folder: PathBuf,
     script: String,
@@ -23,7 +24,7 @@ impl Machines {
         fs::create_dir_all(folder.join("home/target")).expect("a folder");
         fs::create_dir_all(folder.join("stubs")).expect("a folder");
         symlink(programs(), folder.join("home/target/release")).expect("a new folder");
-        // What is built is what the documentation builds; it is there already.
+        // The documented build step is skipped because the binaries already exist.
         let lib = fs::read_to_string(repository().join("scripts/lib.sh")).expect("it is there");
         let build = lib.lines().find_map(|line| line.split_once("&& cargo build "));
         let arguments = build.and_then(|(_, rest)| rest.split(')').next()).expect("it builds");
@@ -38,12 +39,12 @@ impl Machines {
         self.script.push('\n');
     }
 
-    /// Types what leads from three empty machines to people who talk.
+    /// Adds the documented steps from three empty machines to a working chat.
     fn types_setup(&mut self) {
         self.types_headings(|heading| heading.starts_with(char::is_numeric));
     }
 
-    /// Types what `docs/operate.md` says under some of its headings.
+    /// Adds the commands under the selected headings of `docs/operate.md`.
     fn types_headings(&mut self, are_wanted: impl Fn(&str) -> bool) {
         let text = fs::read_to_string(repository().join("docs/operate.md")).expect("it is there");
         for section in text.split("\n## ") {
@@ -52,7 +53,7 @@ impl Machines {
                 continue;
             }
             self.types(&format!("echo '=== {heading}'"));
-            // A person looks before he goes on.
+            // An operator would check the status before continuing.
             let looks = ["4.", "Stopping", "Certificates", "When", "Restoring", "Clocks"]
                 .iter()
                 .any(|begin| heading.starts_with(begin));
@@ -69,12 +70,12 @@ impl Machines {
         }
     }
 
-    /// Writes a file that stands in the documentation.
+    /// Writes a file whose content is given in the documentation.
     fn writes(&mut self, file: &str, block: &Block) {
         self.types(&format!("cat >{file} <<'END_OF_FILE'\n{}END_OF_FILE", block.code));
     }
 
-    /// Writes the file of that name out of a page of the documentation.
+    /// Writes the named file from a documentation page.
     fn types_block(&mut self, page: &str, file: &str) {
         let text = fs::read_to_string(repository().join(page)).expect("it is there");
         let blocks = code_blocks(&text);
@@ -82,8 +83,8 @@ impl Machines {
         self.writes(file, block.expect("it stands there"));
     }
 
-    /// Servers listen on this TCP port, too, and Ann comes once. Then home moves to a network that lets no UDP
-    /// through. She says something there, and may go on.
+    /// Makes the servers also listen on this TCP port and connects Ann once. Then moves the
+    /// workstation to a network that blocks UDP, where Ann sends a message. More steps can follow.
     fn types_no_udp(&mut self, port: u16) {
         self.types_setup();
         self.types(&format!("port={port}"));
@@ -119,7 +120,7 @@ echo "connections over TCP: $(over_tcp | wc -l)"
         );
     }
 
-    /// Runs it all; gives what was printed.
+    /// Runs the script and returns its output.
     #[track_caller]
     fn run(self) -> String {
         let helpers = r#"
@@ -161,14 +162,14 @@ impl Drop for Machines {
     }
 }
 
-/// What was printed under a heading.
+/// Returns the output under a heading.
 fn under<'a>(out: &'a str, heading: &str) -> &'a str {
     let from = out.find(&format!("=== {heading}")).unwrap_or_else(|| panic!("{heading}: {out}"));
     out[from + 4..].split("\n=== ").next().unwrap_or_default()
 }
 
 #[test]
-fn three_machines_come_from_nothing_to_talking_as_operate_md_says() {
+fn documented_three_machine_setup_works() {
     let mut machines = Machines::new();
     machines.types_headings(|_| true);
     machines.types(
@@ -195,7 +196,7 @@ ssh root@10.0.0.1 'ls -ld /var/lib/chatty /var/lib/chatty/server.key; ls -l /pro
 }
 
 #[test]
-fn a_server_that_starts_before_its_address_is_there_waits_for_it() {
+fn server_waits_for_its_address_to_appear() {
     let mut machines = Machines::new();
     machines.types_setup();
     machines.types(
@@ -214,7 +215,7 @@ echo "waited once: $(log | grep -c 'does not have the address')"
 }
 
 #[test]
-fn a_client_whose_servers_packets_are_dropped_talks_again_within_3_seconds() {
+fn client_recovers_from_dropped_packets_within_3_seconds() {
     let mut machines = Machines::new();
     machines.types_setup();
     machines.types(
@@ -255,7 +256,7 @@ done
 }
 
 #[test]
-fn a_client_talks_though_its_network_drops_udp() {
+fn client_works_when_udp_is_blocked() {
     let mut machines = Machines::new();
     machines.types_no_udp(7400);
     machines.types("exec 3>&-; wait $client");
@@ -264,7 +265,7 @@ fn a_client_talks_though_its_network_drops_udp() {
 }
 
 #[test]
-fn whoever_attached_once_finds_another_tcp_port_though_his_network_drops_udp() {
+fn client_remembers_custom_tcp_port_when_udp_is_blocked() {
     let mut machines = Machines::new();
     machines.types_no_udp(8443);
     machines.types("exec 3>&-; wait $client");
@@ -273,7 +274,7 @@ fn whoever_attached_once_finds_another_tcp_port_though_his_network_drops_udp() {
 }
 
 #[test]
-fn a_cut_off_machine_takes_messages_for_itself_and_all_merge_when_it_is_back() {
+fn isolated_server_accepts_messages_and_merges_after_heal() {
     let mut machines = Machines::new();
     machines.types_setup();
     machines.types(
@@ -310,7 +311,7 @@ done
 }
 
 #[test]
-fn a_partition_with_people_on_both_sides_breaks_no_promise() {
+fn partition_with_users_on_both_sides_keeps_guarantees() {
     programs();
     let name = format!("chatty-rounds-partition-{}", std::process::id());
     let folder = std::env::temp_dir().join(name);
@@ -329,7 +330,7 @@ fn a_partition_with_people_on_both_sides_breaks_no_promise() {
         let counts = row.split(") ").nth(1).unwrap_or_default().split_whitespace();
         counts.map_while(|count| count.parse().ok()).collect()
     };
-    // Said, told replicated, told stored, refused, not told before the heal.
+    // Columns: sent, replicated, stored, rejected, unacknowledged before the partition healed.
     let (majority, minority) = (side("majority (s1 s2)"), side("minority (s3)"));
     assert!(majority[0] > 300 && majority[1] > 300, "the majority talks on: {out}");
     assert!(minority[0] > 150 && minority[2] > 50, "the minority takes messages: {out}");
@@ -340,7 +341,7 @@ mod long {
     use super::*;
 
     #[test]
-    fn a_client_over_tcp_goes_back_to_quic_when_udp_is_let_through_and_says_nothing() {
+    fn tcp_client_silently_returns_to_quic_when_udp_is_unblocked() {
         let mut machines = Machines::new();
         machines.types_no_udp(7400);
         machines.types(

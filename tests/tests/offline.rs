@@ -1,4 +1,4 @@
-//! Commands while no server is in reach.
+//! Commands while no server is reachable.
 
 use std::process::{Command, Stdio};
 
@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 const ROOM: &str = "lobby";
 
 #[test]
-fn what_a_new_name_says_without_a_server_is_not_said_by_another_name() {
+fn offline_messages_of_new_nick_are_not_sent_by_another_nick() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let file = cluster.folder().join("ann.outbox");
@@ -33,12 +33,12 @@ fn what_a_new_name_says_without_a_server_is_not_said_by_another_name() {
 }
 
 #[test]
-fn a_command_says_once_and_soon_why_no_server_answers() {
+fn command_promptly_reports_unreachable_servers_once() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let ann = cluster.person("ann");
     let flow = ann.flow(ROOM);
-    // It goes on waiting for 45 s.
+    // The command keeps waiting for 45 s.
     eventually("it is said what is tried", SHORT, || {
         let said = flow.said();
         let why = said
@@ -56,7 +56,7 @@ fn a_command_says_once_and_soon_why_no_server_answers() {
 }
 
 #[test]
-fn a_tail_can_be_ended_while_no_server_answers() {
+fn tail_can_be_interrupted_while_offline() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let mut tail = cluster.person("ann").tail_with(&[ROOM]);
@@ -69,11 +69,11 @@ fn a_tail_can_be_ended_while_no_server_answers() {
 }
 
 #[test]
-fn where_an_account_cannot_be_kept_none_is_made_and_its_name_stays_free() {
+fn no_account_is_created_if_it_cannot_be_saved() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let join = ann.command(&["join", "lobby"]);
-    // No byte can be written to any file, as on a full disk.
+    // All file writes fail, as on a full disk.
     let mut full = Command::new("bash");
     full.args(["-c", "trap '' XFSZ; ulimit -f 0; exec \"$@\"", "full"]);
     let refused = inside(full, &join).stdin(Stdio::null()).output().expect("bash runs");

@@ -1,4 +1,4 @@
-//! What an operator does to running servers: nobody else notices.
+//! Maintenance of running servers, which users must not notice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -8,7 +8,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 const ROOM: &str = "lobby";
-/// Nobody waits longer for what he said, or for what others said.
+/// Maximum allowed delay for an acknowledgment or a delivery.
 const INTERRUPTION: Duration = Duration::from_secs(1);
 
 #[track_caller]
@@ -19,7 +19,7 @@ fn assert_each_once(history: &[Value], sent: &BTreeSet<String>) {
     assert!(history.windows(2).all(|two| key(&two[0]) < key(&two[1])), "oldest first");
 }
 
-/// The longest time from a line's sending to its showing.
+/// Returns the maximum latency from sending a message to displaying it.
 #[track_caller]
 fn longest_wait(tail: &Tail, sent: &BTreeMap<String, Instant>) -> Duration {
     let shown = tail.times();
@@ -29,7 +29,7 @@ fn longest_wait(tail: &Tail, sent: &BTreeMap<String, Instant>) -> Duration {
 }
 
 #[test]
-fn a_rolling_restart_of_all_servers_under_load_is_noticed_by_nobody() {
+fn rolling_restart_under_load_is_transparent() {
     let cluster = TestCluster::up(3);
     let names = cluster.names();
     let reader = |s: &String| cluster.person(&format!("reader-{s}")).on(s).tail(ROOM);
@@ -64,13 +64,13 @@ fn a_rolling_restart_of_all_servers_under_load_is_noticed_by_nobody() {
 }
 
 #[test]
-fn a_drain_that_takes_too_long_says_what_is_missing_where_and_changes_nothing() {
+fn drain_timeout_reports_missing_data_and_changes_nothing() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     ann.say(ROOM, "before");
     let pid = cluster.pid("s1");
 
-    // Linked for some seconds more, and its disk gets nothing.
+    // The peer stays linked for a few more seconds but writes nothing to disk.
     cluster.signal("s3", Signal::SIGSTOP);
     ann.say(ROOM, "not on the disk of s3");
     let refused = cluster.operate_on("s1", "drain", &["--limit", "1"]).unwrap_err();
@@ -88,12 +88,12 @@ fn a_drain_that_takes_too_long_says_what_is_missing_where_and_changes_nothing() 
 }
 
 #[test]
-fn what_is_on_one_disk_alone_is_not_left_behind_by_a_drain_unless_it_is_forced() {
+fn drain_refuses_to_abandon_unreplicated_data_unless_forced() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["kill", "s2", "s3"]);
     let ann = cluster.person("ann").on("s1");
     assert_eq!(ann.say(ROOM, "on one disk")["level"], "stored");
-    // Another run has nothing to say: its data is that of the run before.
+    // A new run reports nothing, because its data comes from the previous run.
     cluster.ok(&["kill", "s1"]);
     cluster.ok(&["start", "s1"]);
     let pid = cluster.pid("s1");
@@ -107,14 +107,14 @@ fn what_is_on_one_disk_alone_is_not_left_behind_by_a_drain_unless_it_is_forced()
     let done = cluster.operate_on("s1", "drain", &["--limit", "1", "--force"]).expect("it stops");
     assert!(done.contains("not stored by a majority of voters yet"), "{done}");
     assert_eq!(cluster.status_of("s1")["state"], "down");
-    // The command waits until it has let go of its data.
+    // The command waits until the server has released its data directory.
     cluster.start_all();
     cluster.wait_converged();
     cluster.operate_on("s1", "drain", &[]).expect("now most disks have it");
 }
 
 #[test]
-fn a_drain_that_is_interrupted_is_given_up() {
+fn interrupted_drain_is_canceled() {
     let cluster = TestCluster::up(2);
     let ann = cluster.person("ann").on("s1");
     cluster.signal("s2", Signal::SIGSTOP);
@@ -140,7 +140,7 @@ fn a_drain_that_is_interrupted_is_given_up() {
 }
 
 #[test]
-fn commands_to_a_server_that_does_not_run_say_so() {
+fn commands_report_stopped_server() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     for command in ["drain", "reload"] {
@@ -151,7 +151,7 @@ fn commands_to_a_server_that_does_not_run_say_so() {
 }
 
 #[test]
-fn servers_that_start_at_the_same_moment_link_once() {
+fn servers_starting_simultaneously_link_once() {
     const ROUNDS: usize = 5;
     let cluster = TestCluster::down(3);
     for _ in 0..ROUNDS {

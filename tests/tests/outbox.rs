@@ -1,4 +1,4 @@
-//! What was read is said, once, whatever becomes of the process that read it.
+//! Input that was read is sent exactly once, whatever happens to the process that read it.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -15,7 +15,7 @@ fn signal_all(cluster: &TestCluster, signal: Signal) {
     cluster.names().iter().for_each(|server| cluster.signal(server, signal));
 }
 
-/// Every line is in the history that all servers have, once.
+/// Asserts that all servers have the same history and that it contains each line exactly once.
 #[track_caller]
 fn assert_each_once(cluster: &TestCluster, lines: &[String]) {
     let history = cluster.one_history(ROOM);
@@ -26,13 +26,13 @@ fn assert_each_once(cluster: &TestCluster, lines: &[String]) {
     assert_eq!(said, lines);
 }
 
-/// The objects about lines of an earlier run.
+/// Returns the JSON objects about messages resent from an earlier run.
 fn resent(objects: &[Value]) -> Vec<&Value> {
     objects.iter().filter(|object| object["type"] == "resent").collect()
 }
 
 #[test]
-fn lines_read_before_the_sender_is_killed_are_said_once_by_the_next_one() {
+fn lines_read_before_sender_is_killed_are_resent_once() {
     let cluster = TestCluster::up(3);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
@@ -49,7 +49,7 @@ fn lines_read_before_the_sender_is_killed_are_said_once_by_the_next_one() {
         (last, lines.clone())
     };
 
-    // Frozen while lines are under way: some are taken, some answered, some neither.
+    // Pause with messages in flight: some are stored, some acknowledged and some neither.
     let (last, _) = said(&mut flow, 50);
     flow.acknowledged(last);
     let (last, _) = said(&mut flow, 400);
@@ -60,14 +60,14 @@ fn lines_read_before_the_sender_is_killed_are_said_once_by_the_next_one() {
     flow.kept(more);
     flow.kill();
 
-    // Another one reads more, without any server, and is killed as well.
+    // A second sender reads more lines while offline and is also killed.
     let mut flow = ann.flow_with(ROOM, &state);
     let (_, all) = said(&mut flow, 100);
     flow.kept(100);
     flow.kill();
 
     signal_all(&cluster, Signal::SIGCONT);
-    // Else they may be told as stored only, and are left for one run more.
+    // Otherwise they might only be acknowledged as stored, and remain for another run.
     cluster.wait_linked();
     let done = ann.run(&[&["send", ROOM, "--stdin"][..], &state].concat());
     assert!(done.status.success(), "{done:?}");
@@ -83,7 +83,7 @@ fn lines_read_before_the_sender_is_killed_are_said_once_by_the_next_one() {
 }
 
 #[test]
-fn lines_read_while_all_servers_are_dead_are_said_after_a_crash_and_a_restart() {
+fn lines_read_offline_are_sent_after_crash_and_restart() {
     let cluster = TestCluster::up(3);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
@@ -110,7 +110,7 @@ fn lines_read_while_all_servers_are_dead_are_said_after_a_crash_and_a_restart() 
 }
 
 #[test]
-fn a_file_in_use_or_of_something_else_is_refused_in_one_line() {
+fn locked_or_foreign_outbox_file_gives_one_line_error() {
     let cluster = TestCluster::up(1);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
@@ -133,7 +133,7 @@ fn a_file_in_use_or_of_something_else_is_refused_in_one_line() {
 }
 
 #[test]
-fn what_one_account_left_is_not_said_by_another() {
+fn outbox_of_one_account_is_not_sent_by_another() {
     let cluster = TestCluster::up(1);
     let file = cluster.folder().join("ann.outbox");
     let state = ["--state", file.to_str().expect("a readable path")];
@@ -156,7 +156,8 @@ fn what_one_account_left_is_not_said_by_another() {
     assert_eq!(said.len(), 3, "{said:?}");
 }
 
-/// Ann says "before", and then "alone", when only s1 runs. Gives the number of that line, and what she was told of it.
+/// Ann sends "before", then "alone" while only s1 is running. Returns that line's number and its
+/// receipt.
 #[track_caller]
 fn says_alone(cluster: &TestCluster) -> (Flow, usize, Value) {
     let mut flow = cluster.person("ann").on("s1").flow(ROOM);
@@ -171,7 +172,7 @@ fn says_alone(cluster: &TestCluster) -> (Flow, usize, Value) {
 }
 
 #[test]
-fn a_message_on_one_disk_is_told_as_stored_and_later_as_replicated() {
+fn message_is_acknowledged_as_stored_then_replicated() {
     let cluster = TestCluster::up(3);
     let (mut flow, line, receipt) = says_alone(&cluster);
     cluster.ok(&["start", "s2"]);
@@ -183,7 +184,7 @@ fn a_message_on_one_disk_is_told_as_stored_and_later_as_replicated() {
 }
 
 #[test]
-fn what_only_a_lost_disk_had_is_said_again_by_its_sender_and_is_there_once() {
+fn message_on_lost_disk_is_resent_exactly_once() {
     let cluster = TestCluster::up(3);
     let (mut flow, line, receipt) = says_alone(&cluster);
     cluster.ok(&["kill", "s1"]);
@@ -197,11 +198,12 @@ fn what_only_a_lost_disk_had_is_said_again_by_its_sender_and_is_there_once() {
 }
 
 #[test]
-fn what_was_replicated_outlives_a_disk_that_is_lost_without_a_goodbye() {
+fn replicated_message_survives_sudden_disk_loss() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["kill", "s3"]);
     cluster.person("ann").on("s1").say(ROOM, "on two disks");
-    // Both at once: the other one has it on its disk, and not only in its memory.
+    // Kill both at once, to prove that the other server has the message on disk and not just in
+    // memory.
     for server in ["s1", "s2"] {
         cluster.signal(server, Signal::SIGKILL);
     }
@@ -211,7 +213,7 @@ fn what_was_replicated_outlives_a_disk_that_is_lost_without_a_goodbye() {
     assert_eq!(cluster.one_history(ROOM).iter().map(text).collect::<Vec<_>>(), ["on two disks"]);
 }
 
-/// Whether these words stand in a file named `*.outbox` in a folder or below it.
+/// Returns whether any `*.outbox` file under `folder` contains `words`.
 fn is_in_an_outbox(folder: &Path, words: &str) -> bool {
     let mut files = files_below(folder);
     files.retain(|file| file.extension().is_some_and(|extension| extension == "outbox"));
@@ -222,7 +224,7 @@ fn is_in_an_outbox(folder: &Path, words: &str) -> bool {
 }
 
 #[test]
-fn what_a_killed_session_had_said_is_said_by_the_next_one() {
+fn pending_messages_of_killed_session_are_sent_by_next_session() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     let mut session =
@@ -244,12 +246,13 @@ fn what_a_killed_session_had_said_is_said_by_the_next_one() {
 
     let next = ann.command(&[]).output().expect("chatty runs");
     let shown = String::from_utf8_lossy(&next.stdout);
-    // The first words, too, if nobody had told that they are on two disks.
+    // This includes the first message if it wasn't acknowledged as replicated.
     let said_again = ["1 message from last time is", "2 messages from last time are"];
     assert!(said_again.iter().any(|told| shown.contains(told)), "{shown}");
     assert!(next.status.success(), "{next:?}");
     assert_each_once(&cluster, &["heard".to_owned(), "not heard".to_owned()]);
-    // A session that ends when its words are stored, and not replicated yet, leaves them to the next.
+    // A session that exits with messages stored but not yet replicated leaves them to the next
+    // session.
     eventually("nothing is left", LONG, || {
         let later = ann.command(&[]).output().expect("chatty runs");
         let shown = String::from_utf8_lossy(&later.stdout).into_owned();

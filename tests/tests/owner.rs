@@ -1,4 +1,4 @@
-//! Who owns a cluster, who is let in, and who is put out: as people do it, with links that they paste.
+//! Cluster ownership, admission and suspension, using pasted links as users do.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 const ROOM: &str = "lobby";
 
-/// A new link that makes an owner.
+/// Creates a new owner link.
 #[track_caller]
 fn owner_link(cluster: &TestCluster) -> String {
     let dir = cluster.dir();
@@ -19,13 +19,13 @@ fn owner_link(cluster: &TestCluster) -> String {
     String::from_utf8_lossy(&done.stdout).trim().to_owned()
 }
 
-/// Runs a command that reads a link from its standard input, or passwords.
+/// Runs a command that reads a link or passwords from standard input.
 #[track_caller]
 fn paste(person: &Person, command: &str, link: &str) -> Output {
     person.feed(&command.split(' ').collect::<Vec<_>>(), format!("{link}\n").as_bytes())
 }
 
-/// The link of an invitation that somebody makes.
+/// Creates an invitation as `person` and returns its link.
 #[track_caller]
 fn invitation(person: &Person, arguments: &[&str]) -> String {
     let made = person.ok(&[&["invite"], arguments].concat());
@@ -33,7 +33,7 @@ fn invitation(person: &Person, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn the_first_who_opens_the_link_owns_the_cluster_and_the_second_is_told_who_does() {
+fn owner_link_works_once_and_second_user_is_told_the_owner() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let link = owner_link(&cluster);
@@ -55,7 +55,7 @@ fn the_first_who_opens_the_link_owns_the_cluster_and_the_second_is_told_who_does
 }
 
 #[test]
-fn the_link_that_init_prints_makes_an_owner() {
+fn init_prints_working_owner_link() {
     let cluster = TestCluster::down(1);
     let made = cluster.init();
     let told = String::from_utf8_lossy(&made.stderr);
@@ -67,7 +67,7 @@ fn the_link_that_init_prints_makes_an_owner() {
 }
 
 #[test]
-fn an_invitation_lets_as_many_into_its_room_as_it_is_for() {
+fn invitation_admits_up_to_its_use_limit() {
     let cluster = TestCluster::up(3);
     let on_s1 = |nick: &str| cluster.person(nick).on("s1");
     let ann = on_s1("ann");
@@ -85,7 +85,7 @@ fn an_invitation_lets_as_many_into_its_room_as_it_is_for() {
 }
 
 #[test]
-fn a_suspended_account_is_out_within_a_second_on_another_server() {
+fn suspension_reaches_other_server_within_a_second() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
     ann.ok(&["own", &owner_link(&cluster)]);
@@ -109,11 +109,11 @@ fn a_suspended_account_is_out_within_a_second_on_another_server() {
     assert_eq!(history.iter().map(text).collect::<Vec<_>>(), ["buy my tea", "sorry"]);
 }
 
-/// The files below a folder in which one of these stands.
+/// Returns the files under `folder` that contain any of `secrets`.
 fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
     let mut files = files_below(folder);
     files.retain(|file| {
-        // Some come and go.
+        // Files may be created and deleted concurrently.
         let bytes = fs::read(file).unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
         secrets.iter().any(|secret| text.contains(*secret))
@@ -122,7 +122,7 @@ fn files_with(folder: &Path, secrets: &[&str]) -> Vec<PathBuf> {
 }
 
 #[test]
-fn no_password_and_no_link_stands_in_a_file_of_a_server_or_of_a_person() {
+fn passwords_and_links_are_never_written_to_disk() {
     let cluster = TestCluster::up(1);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let own = owner_link(&cluster);
@@ -140,7 +140,7 @@ fn no_password_and_no_link_stands_in_a_file_of_a_server_or_of_a_person() {
 }
 
 #[test]
-fn the_owner_gives_a_room_without_ops_a_new_one_and_frees_the_name_of_who_is_gone() {
+fn owner_can_appoint_moderator_and_release_abandoned_nick() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
     ann.ok(&["own", &owner_link(&cluster)]);
@@ -161,7 +161,7 @@ fn the_owner_gives_a_room_without_ops_a_new_one_and_frees_the_name_of_who_is_gon
 }
 
 #[test]
-fn the_owner_deletes_a_private_room_once_everybody_has_left_it() {
+fn owner_can_delete_empty_private_room() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
     ann.ok(&["own", &owner_link(&cluster)]);
@@ -177,7 +177,7 @@ fn the_owner_deletes_a_private_room_once_everybody_has_left_it() {
 }
 
 #[test]
-fn the_owner_looks_after_the_cluster_on_the_full_screen() {
+fn owner_can_administer_cluster_in_tui() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
     ann.ok(&["own", &owner_link(&cluster)]);
@@ -199,7 +199,7 @@ fn the_owner_looks_after_the_cluster_on_the_full_screen() {
 }
 
 #[test]
-fn guests_of_the_first_release_keep_their_names_until_an_owner_frees_them() {
+fn first_release_guests_keep_nicks_until_owner_releases_them() {
     let cluster = TestCluster::kept(Kept::Release);
     cluster.start_all();
     let (ann, dir) = (cluster.person("ann"), cluster.folder().to_owned());
@@ -217,7 +217,7 @@ fn guests_of_the_first_release_keep_their_names_until_an_owner_frees_them() {
 }
 
 #[test]
-fn where_no_guests_come_in_the_owner_does_by_his_link_and_others_by_his() {
+fn invite_only_cluster_admits_owner_and_invitees_by_link() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let why = bob.refused(&["join", ROOM]);
@@ -231,7 +231,7 @@ fn where_no_guests_come_in_the_owner_does_by_his_link_and_others_by_his() {
 }
 
 #[test]
-fn whoever_is_not_let_in_yet_is_told_that_his_outbox_says_it_later() {
+fn unadmitted_user_is_told_outbox_will_send_later() {
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let file = cluster.folder().join("bob.outbox").display().to_string();

@@ -1,4 +1,4 @@
-//! What `scripts/package` makes is good where there is no repository.
+//! The output of `scripts/package` works without the repository.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 
 use chatty_tests::{TestCluster, repository, run_script};
 
-/// Unpacks a package into the folder of a cluster that is not made yet, and has one command of it do the rest.
+/// Unpacks a package into a new cluster directory and starts the cluster with a single command.
 #[track_caller]
 fn one_command_runs_a_cluster(unpack: &[&str], program: &str) {
     let cluster = TestCluster::down(3);
@@ -23,7 +23,7 @@ fn one_command_runs_a_cluster(unpack: &[&str], program: &str) {
 }
 
 #[test]
-fn one_command_of_each_package_runs_three_servers_and_the_deb_has_a_unit_for_them() {
+fn each_package_starts_cluster_with_one_command_and_deb_has_unit() {
     let made = run_script("package", &[]);
     let files = String::from_utf8_lossy(&made.stdout);
     let file = |end: &str| files.lines().find(|file| file.ends_with(end)).expect("it is told");

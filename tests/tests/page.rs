@@ -1,13 +1,14 @@
-//! The tests of the page that need no servers, and its types and lints: beside all others, since they wait half of
-//! their time.
+//! The web app's serverless tests, type checks and lints. They run in parallel with all others,
+//! since they spend half their time waiting.
 
 use chatty_tests::{Browser, run_script};
 
-/// What `scripts/page` ends with where this machine lacks something. `scripts/test` has named that by then.
+/// Exit code of `scripts/page` when a prerequisite is missing. `scripts/test` has already reported
+/// which one.
 const NOT_RUN: i32 = 77;
 
 #[test]
-fn the_pages_own_tests_pass() {
+fn web_app_tests_pass() {
     if !Browser::is_there() {
         return;
     }

@@ -1,11 +1,12 @@
-//! What a server says of its answers when it cannot know everything.
+//! How a server qualifies its responses when it cannot know everything.
 
 use chatty_tests::{Ran, TestCluster, text};
 use nix::sys::signal::Signal;
 
 const ROOM: &str = "lobby";
 
-/// Three servers. `s3` was away while something was said at `s1`, which these people read there; it is back alone.
+/// Sets up three servers. `s3` is down while messages are sent to `s1` and read there by `people`,
+/// then comes back alone.
 fn behind_and_alone(people: &[&str]) -> TestCluster {
     let cluster = TestCluster::up(3);
     let said_by = cluster.person("zoe").on("s1");
@@ -31,7 +32,7 @@ fn texts(ran: &Ran) -> Vec<&str> {
 }
 
 #[test]
-fn a_server_that_lacks_what_was_seen_elsewhere_answers_and_says_so() {
+fn lagging_server_responds_with_staleness_warning() {
     let cluster = behind_and_alone(&["ann", "bob", "cid"]);
     let ann = cluster.person("ann").on("s3");
 
@@ -53,7 +54,7 @@ fn a_server_that_lacks_what_was_seen_elsewhere_answers_and_says_so() {
 }
 
 #[test]
-fn what_one_command_wrote_the_next_one_of_the_account_shows_or_misses_aloud_at_any_server() {
+fn next_command_sees_previous_write_or_warns_on_any_server() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     for (here, there) in [("s1", "s2"), ("s2", "s3"), ("s3", "s1")] {
@@ -62,7 +63,7 @@ fn what_one_command_wrote_the_next_one_of_the_account_shows_or_misses_aloud_at_a
         assert_eq!(texts(&shown), [here], "{shown:?}");
     }
 
-    // The one server that is there cannot have it: it knows what it lacks from the token alone.
+    // The only running server can't have the message. It detects the gap from the token alone.
     cluster.wait_converged();
     cluster.ok(&["stop", "s3"]);
     ann.on("s1").say(ROOM, "meanwhile");

@@ -1,4 +1,4 @@
-//! What people run into: names, rooms under two spellings, a kick, a move, a wrong URL.
+//! Problems that users run into: names, room spellings, a kick, a failover and a wrong URL.
 
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ fn account(person: &Person, nick: &str) -> Value {
 }
 
 #[test]
-fn a_room_goes_by_the_name_its_founder_wrote() {
+fn room_name_keeps_founder_spelling() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.ok(&["join", "Pub"]);
@@ -45,7 +45,7 @@ fn a_room_goes_by_the_name_its_founder_wrote() {
 }
 
 #[test]
-fn nobody_puts_himself_or_the_founder_out() {
+fn cannot_kick_self_or_founder() {
     let cluster = TestCluster::up(1);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     ann.ok(&["join", "lobby"]);
@@ -57,7 +57,7 @@ fn nobody_puts_himself_or_the_founder_out() {
     assert!(bob.refused(&["kick", "lobby", "ann"]).contains("founder"));
     assert_eq!(ann.ok(&["who", "lobby"]).len(), 2);
 
-    // The kicked is told in which room it was.
+    // The kicked user is told which room it was.
     let tail = bob.tail("lobby");
     ann.ok(&["kick", "lobby", "bob", "too loud"]);
     let kick = tail.finds("the kick", |o| o["type"] == "kick");
@@ -67,7 +67,7 @@ fn nobody_puts_himself_or_the_founder_out() {
 }
 
 #[test]
-fn whoever_moved_is_shown_only_where_he_is() {
+fn user_is_listed_only_on_current_server_after_failover() {
     let cluster = TestCluster::up(3);
     let pat = cluster.person("pat").on("s2");
     let _tail = pat.tail("lobby");
@@ -82,7 +82,7 @@ fn whoever_moved_is_shown_only_where_he_is() {
 
     cluster.ok(&["kill", "s2"]);
 
-    // That is less than the 30 s for which the people of a dead server are shown.
+    // This is less than the 30 s for which a dead server's users remain listed.
     eventually("pat is at one server that lives", SHORT, || {
         let (one, three) = (servers("s1"), servers("s3"));
         let lives =
@@ -92,7 +92,7 @@ fn whoever_moved_is_shown_only_where_he_is() {
 }
 
 #[test]
-fn each_nick_has_one_account_whatever_its_letters() {
+fn each_nick_has_one_account_regardless_of_characters() {
     let cluster = TestCluster::up(1);
     for nick in ["a/b", "a_b", "Zoe"] {
         cluster.person(nick).ok(&["join", "lobby"]);
@@ -112,7 +112,7 @@ fn each_nick_has_one_account_whatever_its_letters() {
 }
 
 #[test]
-fn a_line_that_is_not_utf8_is_refused_and_the_session_goes_on() {
+fn invalid_utf8_line_is_rejected_and_session_continues() {
     let cluster = TestCluster::up(1);
     let done = cluster.person("ann").feed(&[], b"/join lobby\none\nbad\xff\nafter\n");
     let shown = String::from_utf8_lossy(&done.stdout).into_owned();
@@ -123,7 +123,7 @@ fn a_line_that_is_not_utf8_is_refused_and_the_session_goes_on() {
 }
 
 #[test]
-fn the_url_of_another_cluster_is_told_at_once() {
+fn url_of_other_cluster_fails_immediately() {
     let cluster = TestCluster::up(3);
     let base = cluster.base_port();
     let url = format!(
@@ -141,7 +141,7 @@ fn the_url_of_another_cluster_is_told_at_once() {
             .stdin(Stdio::null())
             .output()
             .expect("chatty runs");
-        // Commands wait 10, 45 and 30 s for a server that may come.
+        // Commands would otherwise wait 10, 45 and 30 s for a server.
         assert!(asked.elapsed() < Duration::from_secs(8), "{arguments:?}: {:?}", asked.elapsed());
         let why = String::from_utf8_lossy(&done.stderr).into_owned();
         assert_eq!(done.status.code(), Some(1), "{why}");

@@ -1,4 +1,4 @@
-//! Pinned messages, and what a cluster that is being upgraded says of them.
+//! Pinned messages, including during a cluster upgrade.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ use chatty_tests::{TestCluster, released_programs, text};
 const ROOM: &str = "lobby";
 
 #[test]
-fn what_ops_pin_is_shown_to_whoever_joins_on_every_server() {
+fn pins_are_shown_on_join_on_every_server() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     for line in ["tea is at five", "hello", "bring cups"] {
@@ -40,7 +40,8 @@ fn what_ops_pin_is_shown_to_whoever_joins_on_every_server() {
     assert!(why.contains("lobby has no message"), "{why}");
 }
 
-/// The released program runs on an empty disk of `s3`, which is stopped, and no other server lets it in.
+/// Runs the released server on an empty disk in place of the stopped `s3`, and asserts that all
+/// peers reject it.
 #[track_caller]
 fn an_older_one_is_refused(cluster: &TestCluster, released: &Path) {
     fs::remove_dir_all(cluster.server("s3").data()).expect("a disk to lose");
@@ -53,7 +54,7 @@ fn an_older_one_is_refused(cluster: &TestCluster, released: &Path) {
 }
 
 #[test]
-fn nothing_is_pinned_before_every_server_knows_pins_and_no_older_one_comes_back_after() {
+fn pins_require_full_upgrade_and_block_downgrade() {
     let cluster = TestCluster::down(3);
     let Some(released) = released_programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);

@@ -1,4 +1,4 @@
-//! The power goes: what was acknowledged is there, once.
+//! After a power cut, everything acknowledged exists exactly once.
 
 use std::fs;
 use std::path::PathBuf;
@@ -15,7 +15,8 @@ fn explored(scene: Scene, states: u64, forget: Option<&str>) -> Outcome {
     outcome
 }
 
-/// Looks at a few of the disks that a power cut can leave; `scripts/powercut` looks at many.
+/// Checks a few of the disk states that a power failure can leave. `scripts/powercut` checks many
+/// more.
 fn keeps_everything(scene: Scene, states: u64) {
     let outcome = explored(scene, states, None);
     assert_eq!((outcome.states, outcome.failures), (states, Vec::new()), "{}", scene.name());
@@ -23,28 +24,28 @@ fn keeps_everything(scene: Scene, states: u64) {
 }
 
 #[test]
-fn a_server_loses_no_acknowledged_line_whenever_the_power_goes() {
+fn acknowledged_messages_survive_power_loss() {
     keeps_everything(Scene::Talk, 40);
 }
 
 #[test]
-fn a_mend_loses_nothing_whenever_the_power_goes() {
+fn repair_survives_power_loss() {
     keeps_everything(Scene::Mend, 15);
 }
 
 #[test]
-fn backups_are_whole_and_can_be_put_back_whenever_the_power_goes() {
+fn backup_and_restore_survive_power_loss() {
     keeps_everything(Scene::Backup, 15);
     keeps_everything(Scene::Restore, 15);
 }
 
 #[test]
-fn certificates_and_outboxes_are_whole_whenever_the_power_goes() {
+fn certificates_and_outboxes_survive_power_loss() {
     keeps_everything(Scene::Renew, 15);
     keeps_everything(Scene::Outbox, 15);
 }
 
-/// The newest journal of a server that was killed.
+/// Returns the newest journal of a killed server.
 fn journal(cluster: &TestCluster, server: &str) -> PathBuf {
     let entries = fs::read_dir(cluster.server(server).data().join("db")).expect("a database");
     let journals = entries.flatten().map(|entry| entry.path());
@@ -54,7 +55,7 @@ fn journal(cluster: &TestCluster, server: &str) -> PathBuf {
         .expect("one")
 }
 
-/// Damages a text in a server's newest journal.
+/// Corrupts `text` in a server's newest journal.
 fn damage(cluster: &TestCluster, server: &str, text: &str, how: impl Fn(&mut [u8])) {
     let path = journal(cluster, server);
     let mut content = fs::read(&path).expect("a journal");
@@ -75,7 +76,7 @@ fn said(cluster: &TestCluster, count: usize) -> Vec<String> {
 }
 
 #[test]
-fn a_last_line_torn_on_all_servers_costs_that_line_alone() {
+fn torn_last_message_on_all_servers_loses_only_that_message() {
     let cluster = TestCluster::up(3);
     let lines = said(&cluster, 400);
     cluster.person("ann").say("lobby", "the very last words");
@@ -91,7 +92,7 @@ fn a_last_line_torn_on_all_servers_costs_that_line_alone() {
 }
 
 #[test]
-fn one_flipped_bit_in_the_journal_of_a_single_server_costs_what_was_written_with_it() {
+fn journal_bit_flip_on_single_server_loses_only_that_batch() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     for nth in 0..30 {
@@ -113,8 +114,8 @@ mod long {
     use super::*;
 
     #[test]
-    fn a_sync_that_is_forgotten_is_noticed() {
-        // Of a commit, of the names of new files, of the lines that a client keeps.
+    fn missing_fsync_is_detected() {
+        // Omit the sync of a commit, of new directory entries, and of a client's outbox.
         for (scene, forgotten) in
             [(Scene::Talk, ".jnl"), (Scene::Talk, "keyspaces"), (Scene::Outbox, "outbox")]
         {

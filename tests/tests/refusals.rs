@@ -1,4 +1,4 @@
-//! A server that cannot run says so in one clear line, ends with an error, and touches nothing.
+//! A server that cannot run prints one clear line, exits with an error and changes nothing.
 
 use std::fs;
 use std::net::UdpSocket;
@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use chatty_tests::{LONG, TestCluster, eventually, files_below, programs};
 
-/// Runs a server that must refuse to; gives what it said.
+/// Runs a server that must fail to start, and returns its error output.
 #[track_caller]
 fn refusal(config: &Path) -> String {
     let out = Command::new("timeout")
@@ -26,7 +26,7 @@ fn refusal(config: &Path) -> String {
     said
 }
 
-/// A cluster of one server that is set up and stopped, with its configuration file.
+/// Returns a stopped single-server cluster and its config file.
 fn stopped() -> (TestCluster, PathBuf) {
     let cluster = TestCluster::up(1);
     cluster.person("ann").say("lobby", "kept");
@@ -35,7 +35,7 @@ fn stopped() -> (TestCluster, PathBuf) {
     (cluster, config)
 }
 
-/// Every file below a folder, with its length and its time.
+/// Lists every file under `folder` with its size and modification time.
 fn files(folder: &Path) -> Vec<(PathBuf, u64, SystemTime)> {
     let files = files_below(folder).into_iter().map(|file| {
         let meta = fs::metadata(&file).expect("it is there");
@@ -45,7 +45,7 @@ fn files(folder: &Path) -> Vec<(PathBuf, u64, SystemTime)> {
 }
 
 #[test]
-fn a_wrong_key_in_the_configuration_is_named_and_nothing_is_touched() {
+fn unknown_config_key_is_reported_without_changes() {
     let (cluster, config) = stopped();
     cluster.server("s1").change("listen = ", "lisen = ").expect("init wrote it");
     let before = files(&cluster.dir());
@@ -59,7 +59,7 @@ fn a_wrong_key_in_the_configuration_is_named_and_nothing_is_touched() {
 }
 
 #[test]
-fn a_port_in_use_is_named() {
+fn port_in_use_is_reported() {
     let (cluster, config) = stopped();
     let taken = UdpSocket::bind(("127.0.0.1", cluster.base_port())).expect("it is free");
     let before = files(&cluster.server("s1").data());
@@ -79,7 +79,7 @@ fn a_port_in_use_is_named() {
 }
 
 #[test]
-fn a_key_and_then_a_certificate_of_another_cluster_are_refused() {
+fn key_and_certificate_of_other_cluster_are_rejected() {
     let (one, other) = (TestCluster::down(1), TestCluster::down(1));
     for cluster in [&one, &other] {
         cluster.init();
@@ -97,7 +97,7 @@ fn a_key_and_then_a_certificate_of_another_cluster_are_refused() {
 }
 
 #[test]
-fn a_data_folder_in_use_is_named_and_its_user_is_left_alone() {
+fn locked_data_directory_is_reported_without_affecting_its_server() {
     let cluster = TestCluster::up(1);
     let config = cluster.server("s1").config();
     let text = fs::read_to_string(&config).expect("init wrote it");
@@ -111,7 +111,7 @@ fn a_data_folder_in_use_is_named_and_its_user_is_left_alone() {
 }
 
 #[test]
-fn servers_with_other_lists_of_servers_do_not_link_and_both_say_why() {
+fn mismatched_server_lists_prevent_link_and_are_logged_on_both_sides() {
     let cluster = TestCluster::up(3);
     cluster.ok(&["down"]);
     let config = cluster.server("s1").config();

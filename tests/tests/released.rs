@@ -1,4 +1,5 @@
-//! Earlier versions are held to: today's programs read all that they left, and take the released one's place.
+//! Compatibility with earlier releases: the current programs read all their data and can replace
+//! them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -13,19 +14,20 @@ fn path(path: &Path) -> &str {
     path.to_str().expect("a readable path")
 }
 
-/// Whether that was printed then: newer versions may add keys, and change none.
+/// Returns whether the output matches the recorded output. Newer versions may add keys but not
+/// change them.
 fn is_as_then(now: &Value, then: &Value) -> bool {
     let then = then.as_object().expect("an object");
     then.iter().all(|(key, value)| now.get(key) == Some(value))
 }
 
-/// Asks a server all that the earlier programs were asked.
+/// Repeats all recorded queries against a server and compares the results.
 #[track_caller]
 fn assert_told_as_then(cluster: &TestCluster, left: Kept, server: &str) {
     assert_client_is_told_as_then(cluster, left, server, programs());
 }
 
-/// The same with the `chatty` in the folder `client`.
+/// Does the same using the `chatty` binary in the directory `client`.
 #[track_caller]
 fn assert_client_is_told_as_then(cluster: &TestCluster, left: Kept, server: &str, client: &Path) {
     for Told { who, asks, told, refused } in Told::of(left) {
@@ -45,7 +47,7 @@ fn assert_client_is_told_as_then(cluster: &TestCluster, left: Kept, server: &str
     }
 }
 
-/// What the room held when the released version was stopped.
+/// Returns the room's messages at the time the released version was stopped.
 fn texts_then(release: Release) -> Vec<String> {
     let of_room = |told: &Told| told.asks.get(..2).is_some_and(|asks| asks == ["history", ROOM]);
     let told = Told::of(release.data())
@@ -57,10 +59,10 @@ fn texts_then(release: Release) -> Vec<String> {
 }
 
 #[test]
-fn every_disk_and_account_of_the_released_version_is_there_as_it_was() {
+fn released_data_and_accounts_open_unchanged() {
     for release in Release::ALL {
         let cluster = TestCluster::kept(release.data());
-        // Each alone: what it tells is on its own disk.
+        // Start each server alone so that its answers come from its own disk.
         for server in cluster.names() {
             cluster.ok(&["start", &server]);
             assert_told_as_then(&cluster, release.data(), &server);
@@ -70,7 +72,7 @@ fn every_disk_and_account_of_the_released_version_is_there_as_it_was() {
         cluster.start_all();
         cluster.wait_converged();
         cluster.person("ann").ok(&["verify"]);
-        // Karl was called Carl before, and was put out of the room: his account has both.
+        // Karl was renamed from Carl and kicked from the room. The account reflects both.
         cluster.person("karl").say("tips", "the same karl");
         let tips = cluster.one_history("tips");
         assert_eq!(
@@ -81,17 +83,17 @@ fn every_disk_and_account_of_the_released_version_is_there_as_it_was() {
 }
 
 #[test]
-fn every_disk_of_format_3_is_there_as_it_was() {
+fn format_3_data_opens_complete() {
     assert_every_disk_of_format_3_opens(Kept::Format3);
 }
 
 #[test]
-fn every_disk_of_format_3_from_the_second_release_opens_complete() {
+fn format_3_data_from_second_release_opens_complete() {
     assert_every_disk_of_format_3_opens(Kept::SecondReleaseFormat3);
 }
 
 #[test]
-fn every_disk_of_format_4_opens_complete() {
+fn format_4_data_opens_complete() {
     let cluster = TestCluster::kept(Kept::Format4);
     for server in cluster.names() {
         cluster.ok(&["start", &server]);
@@ -103,7 +105,8 @@ fn every_disk_of_format_4_opens_complete() {
 
 fn assert_every_disk_of_format_3_opens(sample: Kept) {
     for server in ["s1", "s2", "s3"] {
-        // Each alone, and with the accounts as they were: no other server has told them anything since.
+        // Start each server alone with the original account files, which no other server has
+        // updated.
         let cluster = TestCluster::kept(sample);
         cluster.ok(&["start", server]);
         assert_told_as_then(&cluster, sample, server);
@@ -114,7 +117,8 @@ fn assert_every_disk_of_format_3_opens(sample: Kept) {
         let login = ann.feed(&login, b"correct horse\n");
         assert!(login.status.success(), "{login:?}");
 
-        // Two lines call her by name, and she has read one. A word that she chose will call her.
+        // Two messages mention the user by name, and one of them is read. A keyword they chose will
+        // also notify them.
         let session = Terminal::start(&ann);
         session.has_news("tips", "@1");
         session.types("/highlight\r");
@@ -125,7 +129,7 @@ fn assert_every_disk_of_format_3_opens(sample: Kept) {
 }
 
 #[test]
-fn lines_in_an_outbox_of_the_released_version_are_said_once() {
+fn released_outbox_is_sent_once() {
     for release in Release::ALL {
         let cluster = TestCluster::kept(release.data());
         cluster.start_all();
@@ -133,7 +137,7 @@ fn lines_in_an_outbox_of_the_released_version_are_said_once() {
 
         let told = cluster.person("ann").ok(&["send", ROOM, "--stdin", "--state", path(&file)]);
 
-        // Two were taken before their writer was killed, and two were heard by nobody.
+        // Two were stored before the sender was killed, and two never reached a server.
         let left = ["under way 1", "under way 2", "nobody listens 1", "nobody listens 2"];
         let resent: BTreeSet<_> = told.iter().filter(|o| o["type"] == "resent").map(text).collect();
         assert_eq!(resent, BTreeSet::from(left), "{told:?}");
@@ -147,7 +151,7 @@ fn lines_in_an_outbox_of_the_released_version_are_said_once() {
 }
 
 #[test]
-fn a_backup_of_the_released_version_fills_a_cluster_that_lost_all_disks() {
+fn released_backup_restores_cluster_after_total_loss() {
     for sample in [Kept::Release, Kept::SecondRelease, Kept::SecondReleaseFormat3] {
         assert_backup_restores(sample);
     }
@@ -175,7 +179,7 @@ fn assert_backup_restores(sample: Kept) {
 }
 
 #[test]
-fn todays_client_works_with_released_servers_and_released_clients_with_todays() {
+fn current_and_released_clients_and_servers_interoperate() {
     let samples = [
         (Release::First, Kept::Release),
         (Release::Second, Kept::SecondRelease),
@@ -193,20 +197,20 @@ fn todays_client_works_with_released_servers_and_released_clients_with_todays() 
     }
 }
 
-/// The program that a server's process runs.
+/// Returns the executable of a server process.
 fn program_of(cluster: &TestCluster, server: &str) -> PathBuf {
     std::fs::read_link(format!("/proc/{}/exe", cluster.pid(server))).expect("it runs")
 }
 
-/// People of both versions talk for so long before released servers are replaced, while they are, and for
-/// so long afterwards. Nobody misses or repeats a line.
+/// Users of both versions send messages for `talk` before a rolling upgrade, during it, and for
+/// `talk` afterwards. No message may be lost or duplicated.
 fn replaced_one_by_one(release: Release, talk: Duration) {
     let cluster = TestCluster::down(3);
     let Some(released) = release.programs(cluster.folder()) else { return };
     let _servers = cluster.start_all_of(&released);
     let today = programs().canonicalize().expect("they are built");
 
-    // Of each version one who talks and one who reads.
+    // One sender and one reader per version.
     let versions = [("released", &released), ("new", &today)];
     let person = |what: &str, (version, programs): (&str, &PathBuf)| {
         cluster.person(&format!("{version}-{what}")).with(programs)
@@ -259,12 +263,12 @@ fn replaced_one_by_one(release: Release, talk: Duration) {
 }
 
 #[test]
-fn released_servers_are_replaced_one_by_one_under_load_and_nobody_misses_or_repeats_a_line() {
+fn rolling_upgrade_under_load_causes_no_loss_or_duplicates() {
     replaced_one_by_one(Release::Second, Duration::ZERO);
 }
 
 #[test]
-fn servers_of_the_first_release_are_upgraded_one_by_one_under_load() {
+fn rolling_upgrade_from_first_release_under_load() {
     replaced_one_by_one(Release::First, Duration::ZERO);
 }
 
@@ -272,12 +276,12 @@ mod long {
     use super::*;
 
     #[test]
-    fn released_servers_are_replaced_in_the_middle_of_two_minutes_of_talk() {
+    fn rolling_upgrade_during_two_minutes_of_load() {
         replaced_one_by_one(Release::Second, Duration::from_secs(60));
     }
 
     #[test]
-    fn servers_of_the_first_release_are_upgraded_during_two_minutes_of_load() {
+    fn rolling_upgrade_from_first_release_during_two_minutes_of_load() {
         replaced_one_by_one(Release::First, Duration::from_secs(60));
     }
 }

@@ -5,7 +5,7 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 #[test]
-fn tail_marks_a_ban_and_not_a_kick() {
+fn tail_distinguishes_ban_from_kick() {
     let cluster = TestCluster::up(1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| cluster.person(nick));
     ann.ok(&["join", "work"]);
@@ -25,7 +25,7 @@ fn tail_marks_a_ban_and_not_a_kick() {
 }
 
 #[test]
-fn a_ban_during_a_failover_is_reported_as_a_ban() {
+fn ban_during_failover_is_reported_as_ban() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s2"), cluster.person("bob").on("s1"));
     ann.ok(&["join", "work"]);

@@ -34,7 +34,7 @@ fn accept(person: &Person, link: &str, password: &str) -> Output {
 }
 
 #[test]
-fn the_owners_link_resets_a_password_once_while_a_server_is_down_and_says_who_did() {
+fn reset_link_works_once_while_server_is_down_and_names_issuer() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = owner_and_user(&cluster);
     assert!(bob.refused(&["reset-password", "ann"]).contains("only the owner"));
@@ -60,7 +60,7 @@ fn the_owners_link_resets_a_password_once_while_a_server_is_down_and_says_who_di
 }
 
 #[test]
-fn an_owner_who_forgot_their_password_gets_a_link_on_a_server() {
+fn owner_can_get_reset_link_on_server() {
     let cluster = TestCluster::up(1);
     let (ann, _) = owner_and_user(&cluster);
     assert!(ann.refused(&["reset-password", "ann"]).contains("chatty-server reset-password"));

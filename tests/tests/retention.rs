@@ -1,4 +1,4 @@
-//! What a room does not keep is gone on every server, and does not come back.
+//! Expired messages are gone on every server and do not come back.
 
 use std::fs;
 
@@ -10,19 +10,20 @@ const ROOM: &str = "lobby";
 const REPEATED: &str = "said once, and again when it is gone";
 
 #[test]
-fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
+fn expired_messages_are_deleted_everywhere_and_never_return() {
     let cluster = TestCluster::up_with(3, &[("# check_seconds = 3600", "check_seconds = 1")]);
     let ann = cluster.person("ann").on("s1");
     ann.ok(&["join", ROOM]);
     let mut flow = ann.flow(ROOM);
-    // Messages of one millisecond go together: ten at a time, and then the next.
+    // Messages from the same millisecond expire together, so send in batches of ten.
     for nth in 0..100 {
         flow.line(&format!("message {nth}"));
         if nth % 10 == 9 {
             flow.replicated(nth + 1);
         }
     }
-    // One is still in its sender's outbox when only one disk has it: a copy of that file repeats it.
+    // A message stays in the sender's outbox while only one disk has it. A copy of that file will
+    // resend it.
     let outbox = cluster.folder().join("ann.outbox");
     let state = ["--state", outbox.to_str().expect("a readable path")];
     let mut sender = ann.flow_with(ROOM, &state);
@@ -49,7 +50,7 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
     assert_eq!(cluster.history("s3", ROOM).len(), 201);
     cluster.ok(&["stop", "s3"]);
 
-    // Only ops decide.
+    // Only moderators can change retention.
     let refused = cluster.person("bob").on("s2").refused(&["keep", ROOM, "--messages", "1"]);
     assert!(refused.contains("only moderators"), "{refused}");
     let refused = ann.refused(&["keep", ROOM, "--messages", "18446744073709551615"]);
@@ -68,13 +69,13 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
         let same = status.windows(2).all(|two| two[0]["rooms"] == two[1]["rooms"]);
         (few && same).then_some(()).ok_or_else(|| format!("{status:?}"))
     });
-    // The one that was away comes to the same, and brings nothing back.
+    // The server that was down converges without restoring expired messages.
     cluster.ok(&["start", "s3"]);
     let kept = cluster.one_history(ROOM);
     assert_eq!(kept.last().map(text), Some("message 199"));
     assert_eq!(text(&kept[0]), format!("message {}", 200 - kept.len()), "the newest, all of them");
 
-    // Saying it again does not bring it back either, wherever that is done.
+    // Resending doesn't restore the message on any server.
     for server in cluster.names() {
         fs::write(&outbox, &copy).expect("the folder is ours");
         let ran = cluster
@@ -92,7 +93,7 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
     }
     assert_eq!(cluster.one_history(ROOM), kept);
 
-    // A server that starts with nothing, and all of them killed, come to the same.
+    // The result is the same for an empty server, and after killing all servers.
     cluster.ok(&["wipe", "s3"]);
     assert_eq!(cluster.one_history(ROOM), kept);
     cluster.ok(&["kill", "s1", "s2", "s3"]);
@@ -111,7 +112,7 @@ fn what_a_room_does_not_keep_is_gone_everywhere_and_does_not_come_back() {
 }
 
 #[test]
-fn servers_that_keep_rooms_for_other_times_link_and_both_say_so_once() {
+fn servers_with_different_retention_link_and_warn_once() {
     let cluster = TestCluster::up(2);
     cluster.ok(&["down"]);
     let config = cluster.server("s2").config();
@@ -133,12 +134,12 @@ fn servers_that_keep_rooms_for_other_times_link_and_both_say_so_once() {
     let in_s2 = || told("s2", "s1", (usual, wrong));
     assert_eq!((in_s1(), in_s2()), (1, 1), "and they are linked");
 
-    // Another run says it again, and what did not change is no news to the other one.
+    // The restarted server warns again. Its peer doesn't, because nothing changed.
     cluster.ok(&["stop", "s2"]);
     cluster.ok(&["start", "s2"]);
     cluster.wait_linked();
     assert_eq!((in_s1(), in_s2()), (1, 2));
-    // Once it was right it is news.
+    // After the settings have matched, a new mismatch is logged again.
     for text in [&right, &right.replace("# days = 0", "days = 30")] {
         cluster.ok(&["stop", "s2"]);
         fs::write(&config, text).expect("ours");

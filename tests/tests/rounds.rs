@@ -1,16 +1,16 @@
-//! A short round of each fault, by the program that runs the long ones: a killed server at every commit, where
-//! `faults.rs` kills all of them and wipes one, and the others before a release. `namespaces.rs` has the one that
-//! needs root.
+//! A short round of each fault, using the program that runs the long ones. Killing one server is
+//! tested at every commit (`faults.rs` kills all and wipes one), and the others before a release.
+//! `namespaces.rs` has the round that needs root.
 
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
 use chatty_tests::programs;
 
-/// Runs the program in a folder of its own, which it removes when every promise was kept.
+/// Runs the binary in its own directory, which it removes if all guarantees held.
 #[track_caller]
 fn run(arguments: &[&str]) -> Output {
-    // Built before the time of a round counts.
+    // Build first so that build time doesn't count toward the round.
     programs();
     let name = format!("chatty-rounds-{}-{}", arguments[0], std::process::id());
     let folder: PathBuf = std::env::temp_dir().join(name);
@@ -29,7 +29,7 @@ fn run(arguments: &[&str]) -> Output {
     done
 }
 
-/// The total under a heading of the table. Headings stand right-aligned over their column.
+/// Returns the total of a table column. Headings are right-aligned.
 #[track_caller]
 fn total(done: &Output, heading: &str) -> String {
     let out = String::from_utf8_lossy(&done.stdout);
@@ -50,11 +50,12 @@ fn kept(done: &Output) {
     assert!(replicated > 100, "only {replicated} messages were replicated");
     let (refused, not_known) = (count("refused"), count("not known"));
     assert_eq!(said, replicated + refused + not_known, "all that was taken is replicated");
-    // Only who is out of a room is refused, and only whose server dies then does not know.
+    // Only users removed from a room are rejected, and the outcome is only unknown if their server
+    // dies at that moment.
     assert!(refused + not_known < said / 10, "{refused} refused, {not_known} not known");
     let out = String::from_utf8_lossy(&done.stdout);
     let idle = out.lines().find_map(|line| line.strip_prefix("rules that had nothing to judge: "));
-    // A round is short, and nobody is cut off.
+    // The round is short and has no partitions.
     let may = ["replicated in a minority", "called complete", "not marked late"];
     let idle: Vec<_> = idle.into_iter().flat_map(|idle| idle.split(", ")).collect();
     assert!(idle.iter().all(|rule| may.contains(rule)), "nothing is proven of {idle:?}");
@@ -62,7 +63,7 @@ fn kept(done: &Output) {
 }
 
 #[test]
-fn a_round_with_a_killed_server_breaks_no_promise() {
+fn kill_round_keeps_guarantees() {
     let done = run(&["kill", "--rounds", "1", "--seed", "1"]);
     kept(&done);
     let stall = total(&done, "of the killed one's");
@@ -70,7 +71,7 @@ fn a_round_with_a_killed_server_breaks_no_promise() {
 }
 
 #[test]
-fn a_folder_that_exists_is_refused_and_left_alone() {
+fn existing_directory_is_rejected_and_untouched() {
     let folder = std::env::temp_dir().join(format!("chatty-rounds-mine-{}", std::process::id()));
     std::fs::create_dir(&folder).expect("a new folder");
     let done = Command::new(env!("CARGO_BIN_EXE_chatty-rounds"))
@@ -88,12 +89,12 @@ mod long {
     use super::*;
 
     #[test]
-    fn a_round_with_all_servers_killed_breaks_no_promise() {
+    fn kill_all_round_keeps_guarantees() {
         kept(&run(&["all", "--rounds", "1", "--seed", "1"]));
     }
 
     #[test]
-    fn a_round_with_each_server_wiped_in_turn_breaks_no_promise() {
+    fn wipe_round_keeps_guarantees() {
         kept(&run(&["wipe", "--rounds", "1", "--seed", "1"]));
     }
 }

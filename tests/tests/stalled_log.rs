@@ -47,7 +47,7 @@ impl Drop for Stalled {
 }
 
 #[test]
-fn a_server_with_a_stalled_log_serves_clients_and_writes_the_log_once_it_is_read() {
+fn server_with_stalled_log_serves_clients_and_flushes_later() {
     let cluster = TestCluster::down(1);
     assert!(cluster.init().status.success());
     let stalled = Stalled::start(&cluster);
@@ -63,7 +63,7 @@ fn a_server_with_a_stalled_log_serves_clients_and_writes_the_log_once_it_is_read
 }
 
 #[test]
-fn a_server_with_a_stalled_log_exits_when_it_is_stopped_and_when_it_fails() {
+fn server_with_stalled_log_exits_on_stop_and_on_failure() {
     let cluster = TestCluster::down(1);
     assert!(cluster.init().status.success());
     let mut running = Stalled::start(&cluster);

@@ -1,4 +1,4 @@
-//! Thousands of clients lose their server at once. Nothing else runs beside this: it measures time.
+//! Thousands of clients lose their server at once. This test measures time, so it runs alone.
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
@@ -11,11 +11,12 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 
 const CLIENTS: u64 = 2000;
-/// A prober of a survivor never waits longer for its receipt, on two cores that carry the 2,000
-/// clients as well.
+/// Maximum receipt latency for a probe on a surviving server, on two cores that also run the 2,000
+/// clients.
 const PROBE_MAX: Duration = Duration::from_secs(3);
 
-/// Sends a line, waits for its receipt, and again; gives the longest wait and how many there were.
+/// Repeatedly sends a message and waits for its receipt. Returns the longest wait and the number of
+/// probes.
 fn probe(person: &Person, over: &AtomicBool, answered: &AtomicUsize) -> (Duration, usize) {
     let mut flow = person.flow("probe");
     let (mut longest, mut count) = (Duration::ZERO, 0);
@@ -33,7 +34,7 @@ fn probe(person: &Person, over: &AtomicBool, answered: &AtomicUsize) -> (Duratio
 }
 
 #[test]
-fn the_clients_of_a_killed_server_spread_over_the_others_which_go_on_answering() {
+fn clients_of_killed_server_spread_over_responsive_survivors() {
     let cluster = TestCluster::up(3);
     let clients = CLIENTS.to_string();
     let arguments = ["bench", "--storm", "--clients", &clients, "--json"];

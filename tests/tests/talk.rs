@@ -7,7 +7,7 @@ use chatty_tests::{LONG, Person, SHORT, TestCluster, eventually, key, text, text
 use nix::sys::signal::Signal;
 use serde_json::Value;
 
-/// The nicks in a room as one server sees them, with the servers each is attached to.
+/// Returns the nicks in a room as seen by one server, each with the servers it is connected to.
 fn who(person: &Person, room: &str) -> Vec<(String, Vec<String>)> {
     let name = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let servers = |value: &Value| value.as_array().cloned().unwrap_or_default();
@@ -29,7 +29,7 @@ fn eventually_equal<T: PartialEq + std::fmt::Debug>(what: &str, wanted: &T, ask:
 }
 
 #[test]
-fn three_people_on_three_servers_hold_one_conversation() {
+fn three_users_on_three_servers_share_conversation() {
     let cluster = TestCluster::up(3);
     let people: Vec<_> = [("ann", "s1"), ("bob", "s2"), ("cyn", "s3")]
         .iter()
@@ -67,7 +67,8 @@ fn rooms_are_independent() {
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
     let (tea, coffee) = (bob.tail("tea"), cluster.person("cyn").on("s3").tail("coffee"));
 
-    // All by one server, so in this order: what is shown in the wrong room is there before the next line.
+    // All go through one server, in order, so a message in the wrong room would appear before the
+    // next one.
     for (room, line) in [("tea", "green"), ("coffee", "black"), ("tea", "white")] {
         ann.say(room, line);
     }
@@ -95,7 +96,7 @@ fn one_tail_shows_several_rooms() {
 }
 
 #[test]
-fn joining_adds_to_the_room_on_every_server_and_leaving_takes_away() {
+fn join_and_leave_apply_on_every_server() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     ann.ok(&["join", "garden"]);
@@ -116,7 +117,7 @@ fn joining_adds_to_the_room_on_every_server_and_leaving_takes_away() {
 }
 
 #[test]
-fn participants_are_listed_with_the_server_each_is_attached_to() {
+fn participants_are_listed_with_their_servers() {
     let cluster = TestCluster::up(3);
     let _tails: Vec<_> = [("ann", "s1"), ("bob", "s2"), ("cyn", "s3")]
         .iter()
@@ -132,7 +133,7 @@ fn participants_are_listed_with_the_server_each_is_attached_to() {
 }
 
 #[test]
-fn a_tail_is_a_participant_while_it_runs_and_send_and_history_leave_no_member_behind() {
+fn tail_is_participant_while_running_and_send_and_history_do_not_join() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     ann.say("lobby", "passing by");
@@ -152,7 +153,7 @@ fn a_tail_is_a_participant_while_it_runs_and_send_and_history_leave_no_member_be
 }
 
 #[test]
-fn the_last_x_messages_come_first_on_joining_and_on_tail() {
+fn join_and_tail_show_recent_messages_first() {
     let cluster = TestCluster::up(1);
     let mut flow = cluster.person("ann").flow("lobby");
     for i in 0..20 {
@@ -172,7 +173,7 @@ fn the_last_x_messages_come_first_on_joining_and_on_tail() {
 }
 
 #[test]
-fn history_pages_beyond_the_servers_limit_and_beyond_what_exists() {
+fn history_paginates_past_server_limit_and_stops_at_start() {
     let cluster = TestCluster::up(1);
     let limit = usize::try_from(PAGE_LINES_MAX).expect("small");
     let count = 2 * limit + 100;
@@ -195,10 +196,10 @@ fn history_pages_beyond_the_servers_limit_and_beyond_what_exists() {
 }
 
 #[test]
-fn a_nick_has_one_holder_and_the_later_one_is_told_of_another() {
+fn nick_conflict_gives_later_user_another_nick() {
     let cluster = TestCluster::up(3);
     let _ann = cluster.person("ann").on("s1").tail("lobby");
-    // Another person of the same name: an account of its own.
+    // A different user with the same name and a separate account.
     let file = cluster.folder().join("other-ann");
     let file = file.to_str().expect("a readable path");
     let other = cluster.person("ann").on("s2");
@@ -207,7 +208,7 @@ fn a_nick_has_one_holder_and_the_later_one_is_told_of_another() {
     let watcher = cluster.person("watcher").on("s3");
     let nicks = eventually("two people, two nicks", SHORT, || {
         let nicks: Vec<_> = who(&watcher, "lobby").into_iter().map(|(nick, _)| nick).collect();
-        // Somebody is a guest here until his name has come.
+        // A user appears as a guest until their nick has replicated.
         let is_known = nicks.len() == 2 && !nicks.contains(&"guest".to_owned());
         if is_known && nicks[0] != nicks[1] { Ok(nicks) } else { Err(format!("{nicks:?}")) }
     });
@@ -220,7 +221,7 @@ fn a_nick_has_one_holder_and_the_later_one_is_told_of_another() {
 }
 
 #[test]
-fn a_nick_changes_while_connected_and_everybody_sees_the_new_one() {
+fn nick_change_is_visible_to_everyone() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     let tail = ann.tail("lobby");
@@ -237,7 +238,7 @@ fn a_nick_changes_while_connected_and_everybody_sees_the_new_one() {
 }
 
 #[test]
-fn the_same_person_has_the_same_account_next_time() {
+fn account_persists_across_runs() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     ann.on("s1").ok(&["join", "garden"]);
@@ -251,7 +252,7 @@ fn the_same_person_has_the_same_account_next_time() {
 }
 
 #[test]
-fn topics_are_set_on_one_server_and_read_on_another() {
+fn topics_replicate_between_servers() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").on("s1").ok(&["join", "lobby"]);
     let bob = cluster.person("bob").on("s2").tail("lobby");
@@ -270,14 +271,14 @@ fn topics_are_set_on_one_server_and_read_on_another() {
 }
 
 #[test]
-fn the_founder_kicks_with_a_reason_that_all_see_and_the_kicked_stay_out_until_they_join_again() {
+fn kick_shows_reason_and_lasts_until_rejoin() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob").on("s2"));
     ann.ok(&["join", "lobby"]); // makes the room: she is its founder
     cluster.wait_converged(); // or bob would make it as well, on his side
     bob.ok(&["join", "lobby"]);
     let watcher = cluster.person("cyn").on("s3").tail("lobby");
-    // Without another room, it would end with the kick.
+    // Without a second room, the tail would exit on the kick.
     let kicked = bob.tail_with(&["lobby", "garden"]);
     bob.wait_seen_in("garden");
     ann.say("lobby", "all are here");
@@ -296,7 +297,7 @@ fn the_founder_kicks_with_a_reason_that_all_see_and_the_kicked_stay_out_until_th
     ann.say("lobby", "after the kick");
     watcher.shows("after the kick");
 
-    // Across a fail-over, too.
+    // The kick also persists across a failover.
     cluster.ok(&["kill", "s2"]);
     for (lobby, garden) in [("after the fail-over", "here"), ("and later", "still here")] {
         ann.say("lobby", lobby);
@@ -318,7 +319,7 @@ fn the_founder_kicks_with_a_reason_that_all_see_and_the_kicked_stay_out_until_th
 }
 
 #[test]
-fn a_direct_message_is_seen_by_its_target_and_by_nobody_else() {
+fn direct_message_is_visible_only_to_recipient() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann").on("s1");
     let bob = cluster.person("bob").on("s2").tail("lobby");
@@ -342,7 +343,7 @@ fn a_direct_message_is_seen_by_its_target_and_by_nobody_else() {
 }
 
 #[test]
-fn a_direct_message_to_somebody_away_waits_for_him() {
+fn direct_message_reaches_offline_user_later() {
     let cluster = TestCluster::up(3);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
     bob.on("s2").ok(&["join", "lobby"]); // and goes away
@@ -352,7 +353,7 @@ fn a_direct_message_to_somebody_away_waits_for_him() {
 
     let tail = bob.on("s3").tail("lobby");
     tail.shows("call me");
-    // A second copy would come before this one.
+    // A duplicate would arrive before this message.
     ann.on("s2").ok(&["dm", "bob", "or come over"]);
     tail.shows("or come over");
     let shown = tail.objects().iter().filter(|object| text(object) == "call me").count();
@@ -360,7 +361,7 @@ fn a_direct_message_to_somebody_away_waits_for_him() {
 }
 
 #[test]
-fn a_direct_message_to_somebody_failing_over_reaches_him() {
+fn direct_message_reaches_user_during_failover() {
     let cluster = TestCluster::up(3);
     let bob = cluster.person("bob").on("s2").tail("lobby");
     cluster.wait_converged();
@@ -370,7 +371,7 @@ fn a_direct_message_to_somebody_failing_over_reaches_him() {
 }
 
 #[test]
-fn questions_to_one_server_wait_for_it_to_be_ready_and_fail_when_it_stays_away() {
+fn queries_to_specific_server_wait_for_it_then_time_out() {
     let cluster = TestCluster::up(3);
     cluster.person("ann").say("lobby", "hello");
     cluster.wait_converged();
@@ -394,7 +395,7 @@ fn questions_to_one_server_wait_for_it_to_be_ready_and_fail_when_it_stays_away()
 }
 
 #[test]
-fn lines_that_no_server_takes_end_with_an_error() {
+fn undeliverable_lines_exit_with_error() {
     let cluster = TestCluster::up(1);
     let mut flow = cluster.person("ann").flow("lobby");
     let line = flow.line("one");

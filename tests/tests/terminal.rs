@@ -1,4 +1,4 @@
-//! A person at a terminal: `chatty` without a command, on the full screen.
+//! The full-screen terminal client: `chatty` without a command.
 
 use chatty_tests::{
     Person, SHORT, Step, Terminal, TestCluster, eventually, recorded, shows_as_kept,
@@ -9,10 +9,10 @@ mod mistakes;
 mod news;
 mod window;
 
-/// The box of the room in which everybody begins, while it is empty.
+/// Placeholder of the empty composer in the default room.
 const LOBBY: &str = "Message lobby";
 
-/// Opens a session, and waits until one can talk.
+/// Opens a session and waits until it is ready to send.
 #[track_caller]
 fn opened(person: &Person) -> Terminal {
     let session = Terminal::start(person);
@@ -20,14 +20,14 @@ fn opened(person: &Person) -> Terminal {
     session
 }
 
-/// Leaves a session. It ends once all that was said is acknowledged.
+/// Quits a session. It exits once all sent messages are acknowledged.
 #[track_caller]
 fn leave(session: Terminal) {
     session.says("/quit");
     session.ends_cleanly();
 }
 
-/// The file of an account that is in these rooms. No device has shown it anything yet.
+/// Creates an account file for a member of these rooms that hasn't read anything on any device.
 #[track_caller]
 fn account_in(cluster: &TestCluster, person: &Person, rooms: &[&str]) -> String {
     let file = cluster.folder().join("account").display().to_string();
@@ -37,19 +37,19 @@ fn account_in(cluster: &TestCluster, person: &Person, rooms: &[&str]) -> String 
     file
 }
 
-/// A session on a device that knows nothing but the account.
+/// Opens a session on a new device that has only the account file.
 #[track_caller]
 fn device(person: &Person, account: &str) -> Terminal {
     Terminal::run(&person.command(&["--identity", account]))
 }
 
-/// How many lines on a screen say just that.
+/// Counts the screen rows that contain exactly `text`.
 fn count(screen: &str, text: &str) -> usize {
     let middle = |row: &str| row.split('│').nth(1).unwrap_or_default().trim_end().to_owned();
     screen.lines().filter(|row| middle(row).ends_with(&format!("  {text}"))).count()
 }
 
-/// tmux's name for a key of the help.
+/// Converts a key name from the help screen to tmux notation.
 fn key(name: &str) -> String {
     match name.split_once('-') {
         Some(("Alt", key)) => format!("M-{}", key.to_lowercase()),
@@ -59,7 +59,7 @@ fn key(name: &str) -> String {
 }
 
 #[test]
-fn a_recorded_evening_looks_as_it_is_kept() {
+fn recorded_session_matches_snapshot() {
     let cluster = TestCluster::up(3);
     let mut face: Option<Terminal> = None;
     for step in recorded("evening") {
@@ -82,7 +82,7 @@ fn a_recorded_evening_looks_as_it_is_kept() {
 }
 
 #[test]
-fn what_is_typed_when_the_server_dies_is_said_once_and_nothing_is_missing() {
+fn message_typed_during_server_crash_is_sent_once() {
     let cluster = TestCluster::up(3);
     let ann = opened(&cluster.person("ann").on("s1"));
     let bob = opened(&cluster.person("bob").on("s2"));
@@ -106,7 +106,7 @@ fn what_is_typed_when_the_server_dies_is_said_once_and_nothing_is_missing() {
 }
 
 #[test]
-fn what_is_said_when_the_server_dies_is_said_though_its_writer_quits_at_once() {
+fn message_sent_during_server_crash_survives_immediate_quit() {
     let cluster = TestCluster::up(3);
     let ann = opened(&cluster.person("ann").on("s1"));
     ann.types("Good night.");
@@ -117,7 +117,7 @@ fn what_is_said_when_the_server_dies_is_said_though_its_writer_quits_at_once() {
 }
 
 #[test]
-fn what_is_said_to_somebody_reaches_him_though_its_writer_quits_before_he_is_found() {
+fn direct_message_is_delivered_if_sender_quits_before_lookup() {
     let cluster = TestCluster::up(3);
     cluster.person("bob").ok(&["join", "lobby"]);
     let ann = opened(&cluster.person("ann").on("s1"));
@@ -130,7 +130,7 @@ fn what_is_said_to_somebody_reaches_him_though_its_writer_quits_before_he_is_fou
 }
 
 #[test]
-fn a_person_sees_that_a_line_is_on_one_server_only() {
+fn unreplicated_message_is_marked() {
     let cluster = TestCluster::up(3);
     let ann = opened(&cluster.person("ann").on("s1"));
     cluster.ok(&["kill", "s2", "s3"]);
@@ -142,7 +142,7 @@ fn a_person_sees_that_a_line_is_on_one_server_only() {
 }
 
 #[test]
-fn a_person_is_told_why_no_server_answers() {
+fn reason_for_unreachable_servers_is_shown() {
     let cluster = TestCluster::up(1);
     cluster.ok(&["down"]);
     let ann = Terminal::start(&cluster.person("ann"));
@@ -153,7 +153,7 @@ fn a_person_is_told_why_no_server_answers() {
 }
 
 #[test]
-fn a_line_reaches_its_person_when_somebody_else_takes_the_name_meanwhile() {
+fn direct_message_reaches_original_user_after_nick_takeover() {
     let cluster = TestCluster::up(1);
     let (bob, cyn) = (cluster.person("bob"), cluster.person("cyn"));
     bob.ok(&["join", "lobby"]);
@@ -171,7 +171,7 @@ fn a_line_reaches_its_person_when_somebody_else_takes_the_name_meanwhile() {
 }
 
 #[test]
-fn half_a_sentence_stays_in_its_room_while_its_writer_is_put_out() {
+fn draft_stays_in_its_room_after_kick() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     ann.ok(&["join", "work"]); // she is its founder
@@ -196,7 +196,7 @@ fn half_a_sentence_stays_in_its_room_while_its_writer_is_put_out() {
 }
 
 #[test]
-fn a_second_session_says_that_it_keeps_nothing_for_the_next_start() {
+fn second_session_warns_that_it_persists_nothing() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let _first = opened(&ann);
@@ -211,7 +211,7 @@ fn a_second_session_says_that_it_keeps_nothing_for_the_next_start() {
 }
 
 #[test]
-fn what_is_typed_for_somebody_who_is_not_found_is_said_to_nobody() {
+fn message_for_unknown_user_is_not_sent() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     cluster.ok(&["kill", "s1"]); // until then nobody can say who kook is
@@ -226,7 +226,7 @@ fn what_is_typed_for_somebody_who_is_not_found_is_said_to_nobody() {
 }
 
 #[test]
-fn what_was_half_said_is_there_at_the_next_start_before_any_key_is_pressed() {
+fn draft_is_restored_at_startup_before_any_input() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let account = account_in(&cluster, &ann, &["lobby"]);
@@ -243,7 +243,7 @@ fn what_was_half_said_is_there_at_the_next_start_before_any_key_is_pressed() {
 }
 
 #[test]
-fn what_stands_in_the_box_when_the_window_is_closed_is_there_at_the_next_start() {
+fn draft_is_saved_when_window_is_closed() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let session = opened(&ann);

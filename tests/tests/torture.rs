@@ -1,6 +1,6 @@
-//! A short round of each fault that `scripts/torture` draws, in network namespaces (needs root), and
-//! what stays of a run that is ended in the middle: nothing. `scripts/test` runs a cut link, and in `rounds.rs` a
-//! killed server; `scripts/release-check` runs all.
+//! A short round of each fault of `scripts/torture`, in network namespaces (needs root), and a
+//! check that an interrupted run leaves nothing behind. `scripts/test` runs a cut link, and a
+//! killed server in `rounds.rs`. `scripts/release-check` runs all.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,14 +16,14 @@ fn folder(name: &str) -> PathBuf {
 }
 
 fn torture(folder: &Path, arguments: &[&str]) -> Command {
-    // Built before the time of a round counts.
+    // Build first so that build time doesn't count toward the round.
     programs();
     let mut command = Command::new(env!("CARGO_BIN_EXE_chatty-rounds"));
     command.arg("torture").args(arguments).arg("--folder").arg(folder).stdin(Stdio::null());
     command
 }
 
-/// Lives rounds that keep every promise; gives what was printed of each.
+/// Runs rounds that must keep all guarantees, and returns the output of each.
 #[track_caller]
 fn rounds(name: &str, arguments: &[&str]) -> Vec<String> {
     let folder = folder(name);
@@ -44,13 +44,13 @@ fn rounds(name: &str, arguments: &[&str]) -> Vec<String> {
     lines
 }
 
-/// A round of one fault on three servers: what was done, and what proved that it happened.
+/// Runs one round of `fault` on three servers, and checks for `proof` that the fault took effect.
 #[track_caller]
 fn round(fault: &str, proof: &str) {
     round_of(fault, "1", &[proof]);
 }
 
-/// With a seed that draws what is wanted.
+/// Runs a round with a seed that produces the desired variant of the fault.
 #[track_caller]
 fn round_of(fault: &str, seed: &str, proofs: &[&str]) {
     let arguments = ["--only", fault, "--rounds", "1", "--seed", seed];
@@ -79,7 +79,7 @@ fn is_under_way(folder: &Path) -> Result<(), String> {
     if servers >= 3 { Ok(()) } else { Err(format!("{processes:?}")) }
 }
 
-/// Sends the outermost process of a run that signal in the middle of it.
+/// Sends `signal` to the outermost process in the middle of a run.
 fn end_with(signal: Signal, folder: &Path) {
     let arguments = ["--only", "full-disk", "--rounds", "50", "--seed", "1"];
     let mut run: Child =
@@ -152,9 +152,9 @@ mod long {
         round_of("reorder", "1", &[" were overtaken, ", " went twice"]);
     }
 
-    /// The original needs longer for an answer than a second: a copy of it took its place once.
+    /// Regression test: when the original took more than a second to respond, its copy replaced it.
     #[test]
-    fn a_copy_of_a_server_700_ms_away_is_refused_and_breaks_no_promise() {
+    fn copy_of_server_with_700_ms_latency_is_rejected() {
         let drawn = ["--rounds", "100", "--seed", "290", "--servers", "3", "--round", "38"];
         let lines = rounds("far-copy", &[&drawn[..], &["--longest", "20"]].concat());
         let [line] = &lines[..] else { panic!("{lines:?}") };
@@ -186,7 +186,8 @@ mod long {
 
     #[test]
     fn a_round_of_clock_breaks_no_promise() {
-        // Behind, while others write: what they write is followed, and the clock is off all the same.
+        // The clock is behind while peers write. The server follows their timestamps but must still
+        // detect the skew.
         let proofs = [" -3600 s, as it runs", "took no writes until its clock was mended"];
         round_of("clock", "2", &proofs);
     }
@@ -202,7 +203,7 @@ mod long {
     }
 
     #[test]
-    fn five_servers_under_two_faults_at_once_break_no_promise() {
+    fn five_servers_keep_guarantees_under_two_concurrent_faults() {
         let lines =
             rounds("two", &["--servers", "5", "--seed", "7", "--round", "12", "--longest", "2"]);
         assert_eq!(lines.len(), 1, "{lines:?}");
@@ -210,7 +211,7 @@ mod long {
     }
 
     #[test]
-    fn a_run_that_is_interrupted_or_killed_leaves_only_files_and_the_next_one_removes_them() {
+    fn aborted_run_leaves_only_files_that_next_run_removes() {
         let folder = folder("ended");
         for signal in [Signal::SIGINT, Signal::SIGKILL] {
             end_with(signal, &folder);

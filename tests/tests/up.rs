@@ -1,4 +1,4 @@
-//! `chatty-server up` and `down`: a cluster on this machine, for people without the repository.
+//! `chatty-server up` and `down`: a cluster on one machine, for users without the repository.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -10,14 +10,14 @@ use chatty_tests::{TestCluster, programs};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
-/// Runs a command of `chatty-server` on the folder of this cluster, however it ends.
+/// Runs a `chatty-server` command on this cluster's directory without checking the exit status.
 fn run(cluster: &TestCluster, command: &str, arguments: &[&str]) -> Output {
     let dir = cluster.dir();
     let dir = dir.to_str().expect("a readable path");
     cluster.operate(&[&[command, "--dir", dir], arguments].concat())
 }
 
-/// `up`, on ports that are free; gives what it printed.
+/// Runs `up` on free ports and returns its output.
 #[track_caller]
 fn up(cluster: &TestCluster) -> String {
     let done = run(cluster, "up", &["--port", &cluster.base_port().to_string()]);
@@ -25,7 +25,7 @@ fn up(cluster: &TestCluster) -> String {
     String::from_utf8_lossy(&done.stdout).into_owned()
 }
 
-/// Runs a program in the folder of this test, as a user whose data is there too.
+/// Runs a program in the test's directory, which also holds the user's data directory.
 fn run_here(cluster: &TestCluster, program: &str, arguments: &[&str]) -> Output {
     Command::new(programs().join(program))
         .args(arguments)
@@ -43,7 +43,7 @@ fn pids(cluster: &TestCluster) -> Vec<Pid> {
 }
 
 #[test]
-fn the_first_up_makes_three_linked_servers_and_a_second_one_changes_nothing() {
+fn up_creates_three_linked_servers_and_is_idempotent() {
     let cluster = TestCluster::down(3);
     let told = up(&cluster);
     for (port, name) in (cluster.base_port()..).zip(cluster.names()) {
@@ -58,7 +58,7 @@ fn the_first_up_makes_three_linked_servers_and_a_second_one_changes_nothing() {
 }
 
 #[test]
-fn the_link_that_up_prints_opens_the_page() {
+fn link_printed_by_up_opens_web_app() {
     let cluster = TestCluster::down(3);
     let told = up(&cluster);
     let link = told.lines().find_map(|line| line.strip_prefix("Open: http://"));
@@ -71,7 +71,7 @@ fn the_link_that_up_prints_opens_the_page() {
 }
 
 #[test]
-fn up_brings_a_killed_server_back_has_a_paused_one_go_on_and_starts_none_twice() {
+fn up_restarts_killed_and_resumes_paused_servers_without_duplicates() {
     let cluster = TestCluster::down(3);
     up(&cluster);
     let before = pids(&cluster);
@@ -87,7 +87,7 @@ fn up_brings_a_killed_server_back_has_a_paused_one_go_on_and_starts_none_twice()
 }
 
 #[test]
-fn a_server_that_is_named_starts_alone_and_an_unknown_one_starts_none() {
+fn up_starts_only_named_server_and_rejects_unknown_name() {
     let cluster = TestCluster::down(3);
     up(&cluster);
     run(&cluster, "down", &[]);
@@ -105,7 +105,7 @@ fn a_server_that_is_named_starts_alone_and_an_unknown_one_starts_none() {
 }
 
 #[test]
-fn down_ends_all_servers_paused_ones_too_and_keeps_the_messages() {
+fn down_stops_all_servers_including_paused_and_keeps_data() {
     let cluster = TestCluster::down(3);
     up(&cluster);
     cluster.person("ann").say("lobby", "until tomorrow");
@@ -122,7 +122,7 @@ fn down_ends_all_servers_paused_ones_too_and_keeps_the_messages() {
 }
 
 #[test]
-fn a_new_cluster_whose_port_is_taken_is_not_made() {
+fn cluster_is_not_created_if_port_is_in_use() {
     let cluster = TestCluster::down(3);
     let taken = format!("127.0.0.1:{}", cluster.base_port() + 1);
     let _socket = UdpSocket::bind(&taken).expect("it is free");
@@ -136,7 +136,7 @@ fn a_new_cluster_whose_port_is_taken_is_not_made() {
 }
 
 #[test]
-fn a_server_whose_port_is_taken_is_named_and_the_others_run() {
+fn port_conflict_is_reported_and_other_servers_start() {
     let cluster = TestCluster::down(3);
     up(&cluster);
     run(&cluster, "down", &[]);
@@ -155,7 +155,7 @@ fn a_server_whose_port_is_taken_is_named_and_the_others_run() {
 }
 
 #[test]
-fn without_a_folder_up_keeps_the_cluster_for_the_user_and_chatty_finds_it() {
+fn up_defaults_to_user_directory_and_client_finds_it() {
     let cluster = TestCluster::down(1);
     fs::create_dir(cluster.dir()).expect("a new folder");
     symlink(cluster.dir(), cluster.folder().join("chatty")).expect("a new link");
@@ -170,7 +170,7 @@ fn without_a_folder_up_keeps_the_cluster_for_the_user_and_chatty_finds_it() {
 }
 
 #[test]
-fn the_cluster_of_the_folder_where_one_stands_comes_first() {
+fn cluster_in_current_directory_takes_precedence() {
     let cluster = TestCluster::up(1);
     symlink(cluster.dir(), cluster.folder().join(".chatty")).expect("a new link");
     let own = cluster.folder().join("chatty");

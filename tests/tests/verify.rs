@@ -1,4 +1,4 @@
-//! `chatty verify`: what it finds, and what it says when it finds nothing.
+//! `chatty verify`: what it detects, and what it prints when all is well.
 
 use std::process::{Child, Stdio};
 
@@ -7,11 +7,11 @@ use chatty_tests::TestCluster;
 const ROOM: &str = "lobby";
 
 #[test]
-fn all_who_verify_at_once_get_their_answer() {
+fn concurrent_verify_requests_all_complete() {
     let cluster = TestCluster::up(1);
     let ann = cluster.person("ann");
     let mut flow = ann.flow(ROOM);
-    // Enough that one of them is not done before the others begin.
+    // Enough data that the requests overlap.
     for nth in 0..1200 {
         flow.line(&format!("{nth} {}", "abcdefgh".repeat(2000)));
     }
@@ -29,7 +29,7 @@ fn all_who_verify_at_once_get_their_answer() {
 }
 
 #[test]
-fn servers_that_do_not_answer_are_not_said_to_differ() {
+fn unresponsive_servers_are_not_reported_as_diverged() {
     let cluster = TestCluster::up(3);
     let ann = cluster.person("ann");
     ann.say(ROOM, "hello");

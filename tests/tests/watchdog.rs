@@ -1,5 +1,5 @@
-//! A server whose loop stands still ends itself, and one that stood still as a whole does not. Threads
-//! of servers are held with ptrace, as a debugger does.
+//! A server whose event loop is stuck exits, but one that was paused as a whole does not. The tests
+//! stop threads with ptrace, as a debugger does.
 
 use std::fs;
 use std::time::Duration;
@@ -11,12 +11,12 @@ use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 
 const ROOM: &str = "lobby";
-/// How long a loop may stand still here.
+/// The watchdog timeout in these tests.
 const LIMIT: Duration = Duration::from_secs(1);
-/// How a process ends whose loop stood still: `docs/operate.md` says so.
+/// Exit code after an event loop stall, as documented in `docs/operate.md`.
 const EXIT_CODE: i32 = 3;
 
-/// The threads on which the loop, the links and the clients of a server run.
+/// Returns the threads that run a server's event loop, peer links and client connections.
 fn workers(server: Pid) -> Vec<Pid> {
     let tasks = fs::read_dir(format!("/proc/{server}/task")).expect("it runs");
     let workers = tasks.flatten().filter(|task| {
@@ -27,7 +27,7 @@ fn workers(server: Pid) -> Vec<Pid> {
     workers.map(|task| Pid::from_raw(id(task).expect("a thread's number"))).collect()
 }
 
-/// The thread of the watchdog.
+/// Returns the watchdog thread.
 fn watchdog(server: Pid) -> Pid {
     let tasks = fs::read_dir(format!("/proc/{server}/task")).expect("it runs");
     let named = |task: &fs::DirEntry| {
@@ -37,15 +37,15 @@ fn watchdog(server: Pid) -> Pid {
     Pid::from_raw(task.file_name().to_string_lossy().parse().expect("a thread's number"))
 }
 
-/// How often a thread gave its turn away, once for each time that it began to wait; `None` when it is
-/// gone.
+/// Returns the thread's number of voluntary context switches, or `None` if it has exited.
 fn pauses(thread: Pid) -> Option<u64> {
     let status = fs::read_to_string(format!("/proc/{thread}/status")).ok()?;
     let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?;
     count.trim().parse().ok()
 }
 
-/// Threads of a process that stand still until this is dropped. The process cannot be gone before, not even killed.
+/// Keeps threads stopped until dropped. The process can't be reaped before then, even if it is
+/// killed.
 struct Held(Vec<Pid>);
 
 impl Held {
@@ -62,7 +62,7 @@ impl Held {
         held
     }
 
-    /// Waits until they have ended with their process.
+    /// Waits until the threads have exited with their process.
     fn have_ended(&self) {
         let look = Some(WaitPidFlag::__WALL | WaitPidFlag::WNOHANG);
         for thread in &self.0 {
@@ -77,7 +77,7 @@ impl Held {
 impl Drop for Held {
     fn drop(&mut self) {
         for thread in &self.0 {
-            // What cannot be let go is dead, or about to be.
+            // A thread that can't be detached is dead or exiting.
             if ptrace::detach(*thread, None).is_err() {
                 let any = Some(WaitPidFlag::__WALL);
                 while let Ok(WaitStatus::PtraceEvent(..)) = waitpid(*thread, any) {}
@@ -86,14 +86,14 @@ impl Drop for Held {
     }
 }
 
-/// A cluster whose watchdogs wait that long.
+/// Starts a cluster with `LIMIT` as the watchdog timeout.
 fn watched(servers: usize) -> TestCluster {
     let seconds = format!("watchdog_seconds = {}", LIMIT.as_secs());
     TestCluster::up_with(servers, &[("# watchdog_seconds = 30", &seconds)])
 }
 
 #[test]
-fn a_server_that_was_frozen_longer_than_its_watchdog_waits_lives_on() {
+fn server_survives_pause_longer_than_watchdog_timeout() {
     let cluster = watched(1);
     cluster.ok(&["stop", "s1"]);
     let mut server = cluster.server("s1").begun(&[]);
@@ -101,14 +101,15 @@ fn a_server_that_was_frozen_longer_than_its_watchdog_waits_lives_on() {
     let pid = server.pid().expect("it runs");
     let watchdog = watchdog(pid);
 
-    // The loop does not turn before the watchdog has looked again: else that turn would excuse all.
+    // Hold the event loop until the watchdog has checked again. Otherwise its progress would mask a
+    // bug.
     let held = Held::hold(workers(pid));
     kill(pid, Signal::SIGSTOP).expect("it runs");
-    // Time is what this is about.
+    // This test needs real time to pass.
     std::thread::sleep(3 * LIMIT);
     let before = pauses(watchdog).expect("it is there");
     kill(pid, Signal::SIGCONT).expect("it is there");
-    // Waking from the stop is one; a look lies between two others.
+    // Resuming counts as one context switch, and a check happens between two more.
     let lives =
         eventually("the watchdog has looked, or is gone", SHORT, || match pauses(watchdog) {
             None => Ok(false),
@@ -123,7 +124,7 @@ fn a_server_that_was_frozen_longer_than_its_watchdog_waits_lives_on() {
 }
 
 #[test]
-fn a_server_whose_loop_stands_still_ends_itself_and_its_clients_go_on_elsewhere() {
+fn stalled_event_loop_exits_and_clients_fail_over() {
     let cluster = watched(3);
     cluster.ok(&["stop", "s1"]);
     let mut server = cluster.server("s1").begun(&[]);

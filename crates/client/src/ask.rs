@@ -1,5 +1,6 @@
-//! One question to one server, without an account: what it sees of the cluster, or whether its disk is sound. A server
-//! answers this even while it takes no clients, and is asked again when it is busy.
+//! One-off queries to a single server that need no account: its view of the cluster, or the health
+//! of its disk. A server answers these even while it accepts no clients. A query is retried if the
+//! server is busy.
 
 use std::time::Duration;
 
@@ -18,10 +19,10 @@ use crate::cluster::Cluster;
 /// How long a name check waits to connect, and then for its answer. A user who is offline waits this long to start.
 const NAME_CHECK_LIMIT: Duration = Duration::from_secs(1);
 
-/// What the server at host:port sees.
+/// Returns the cluster status as seen by the server at host:port.
 ///
 /// # Errors
-/// Why there is no answer, in words.
+/// A description of why there is no answer.
 pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<Status, String> {
     let mut whole: Option<Status> = None;
     let request = Request::Status(Plain { request: RequestId(1) });
@@ -40,12 +41,12 @@ pub async fn status(cluster: &Cluster, addr: &str, limit: Duration) -> Result<St
     .await
 }
 
-/// Has the server at host:port read everything on its disk again. Until that is done, `progress` is called now and then
-/// with the number of events read, and again with the same number while they are looked for in their rooms. `limit` is
-/// the longest wait for each piece of news.
+/// Makes the server at host:port reread and verify everything on its disk. Until it finishes,
+/// `progress` is called periodically with the number of events read, and then with the same number
+/// while the events are looked up in their rooms. `limit` is the timeout for each progress report.
 ///
 /// # Errors
-/// Why there is no answer, in words.
+/// A description of why there is no answer.
 pub async fn verify(
     cluster: &Cluster,
     addr: &str,
@@ -98,7 +99,7 @@ async fn ask<T>(
     let trust = Trust::pinned(cluster.authority).map_err(|error| error.to_string())?;
     let answer = ask_at(&endpoint, &trust, addr, limit, requests, take).await;
     endpoint.close("");
-    // Whoever does not hear the goodbye finds out by itself.
+    // A server that misses the close frame times out instead.
     let _ = endpoint.wait_idle(Duration::from_millis(50)).await;
     answer
 }
@@ -128,7 +129,7 @@ async fn ask_at<T>(
         let mut writer = FrameWriter::new(send);
         push(&mut writer)?;
         writer.flush().await.map_err(|error| error.to_string())?;
-        // The writer's end would end the session.
+        // Dropping the writer would end the session.
         Ok::<_, String>((connection, writer, FrameReader::new(receive)))
     };
     let greeted = tokio::time::timeout(limit, greet).await.map_err(late)?;
@@ -157,7 +158,7 @@ async fn ask_at<T>(
     }
 }
 
-/// When a refused question may be asked again, if it may.
+/// How long to wait before retrying a refused query, if it can be retried.
 fn wait_of(refused: &Refused) -> Option<Duration> {
     (refused.code == Code::Busy).then(|| Duration::from_millis(refused.retry_ms.into()))
 }

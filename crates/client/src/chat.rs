@@ -1,4 +1,4 @@
-//! A session as a program uses it: calls that wait for their answer, and a stream of events.
+//! The session API for programs: async calls that return their answer, and a stream of events.
 
 pub(crate) mod account;
 pub mod accounts;
@@ -41,29 +41,29 @@ use removals::Removals;
 pub use talk::History;
 use task::{Call, Task};
 
-/// Who reads what a session is shown.
+/// Who reads the messages that a session receives.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reader {
     Person,
     Program,
 }
 
-/// How somebody comes in.
+/// How the session authenticates.
 enum Entry {
-    /// With the account that is kept, or as a new guest.
+    /// With the stored account, or as a new guest.
     Kept,
-    /// By name and password, whoever was kept before.
+    /// With a name and password, ignoring any stored account.
     Login { name: String, password: Secret },
     /// By setting a new password with a reset link.
     Reset { secret: Secret, password: Secret },
-    /// With the secret of a link, which counts where no other guests are let in.
+    /// With the secret of a link, which admits a guest even where guests are not allowed.
     Invited(Secret),
 }
 
-/// A session. Clones share it; it ends with [`Chat::leave_cluster`] or when all are dropped.
+/// A session. Clones share it. It ends on [`Chat::leave_cluster`] or when all clones are dropped.
 ///
-/// Its calls take a room's name, or what [`by_id`](chatty_core::session::by_id) makes of its id. That always means the
-/// same room, whatever its name is by now.
+/// Methods accept a room's name, or its ID as formatted by [`by_id`](chatty_core::session::by_id).
+/// An ID keeps referring to the same room after a rename.
 #[derive(Clone, Debug)]
 pub struct Chat {
     calls: mpsc::Sender<Call>,
@@ -79,58 +79,59 @@ pub struct Chat {
     identity: Option<IdentityFile>,
 }
 
-/// A message that an earlier process left in the outbox. It is sent again, and events about it have this ticket.
+/// A message that an earlier process left in the outbox. It is resent, and events about it carry
+/// this ticket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Left {
-    /// Which message, for the program: no other has this ticket in one session.
+    /// Identifies the message. It is unique within the session.
     pub ticket: Ticket,
-    /// To whom.
+    /// The recipient.
     pub to: Target,
-    /// What.
+    /// The message text.
     pub text: String,
 }
 
-/// Where the session stands.
+/// The current state of a session.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct State {
-    /// The server, while there is one.
+    /// The server, while connected.
     pub server: Option<Slot>,
     /// The account, once known.
     pub account: Option<AccountId>,
-    /// The name it goes by.
+    /// The account's current name.
     pub nick: String,
-    /// The servers known.
+    /// The known servers.
     pub servers: Vec<ServerAddr>,
-    /// Why servers could not be reached, or took no writes, newest last.
+    /// Why servers were unreachable or accepted no writes, newest last.
     pub troubles: Vec<(String, LostWhy)>,
-    /// Whether the session is over, and why.
+    /// Whether the session has ended, and why.
     pub ended: Option<Option<Failure>>,
 }
 
 impl State {
-    /// The troubles in words, each with its server.
+    /// A description of each entry of `troubles`, with its server.
     pub fn reasons(&self) -> Vec<String> {
         self.troubles.iter().map(|(server, why)| reason(server, why)).collect()
     }
 
-    /// Remembers the newest trouble with a server, by its name or address.
+    /// Records the latest error of a server, identified by name or address.
     fn trouble(&mut self, server: &str, why: &LostWhy) {
         self.troubles.retain(|(other, _)| other != server);
         self.troubles.push((server.to_owned(), why.clone()));
     }
 }
 
-/// What a session's program is told, in order.
+/// The ordered stream of a session's events.
 #[derive(Debug)]
 pub struct Events(mpsc::Receiver<Event>);
 
 impl Events {
-    /// The next event; `None` after [`Event::Ended`]. Cancelling loses nothing.
+    /// Returns the next event, or `None` after [`Event::Ended`]. Cancel-safe.
     pub async fn next(&mut self) -> Option<Event> {
         self.0.recv().await
     }
 
-    /// The next event, if it is there already.
+    /// Returns the next event if one is ready.
     pub fn next_ready(&mut self) -> Option<Event> {
         self.0.try_recv().ok()
     }
@@ -150,10 +151,10 @@ impl Chat {
         Ok((chat, events))
     }
 
-    /// Begins to attach; the session can be used at once, and what it is asked waits for a server.
+    /// Starts attaching. The session can be used immediately, and its requests wait for a server.
     ///
     /// # Errors
-    /// See [`ConnectError`]; but for [`ConnectError::NoServer`].
+    /// Any [`ConnectError`] except [`ConnectError::NoServer`].
     pub async fn start(
         cluster: &Cluster,
         options: Options,
@@ -161,8 +162,8 @@ impl Chat {
         Self::begin(cluster, options, Reader::Person, Entry::Kept).await
     }
 
-    /// As [`Self::start`], with the secret of a link: for somebody without an account, where guests are not let in.
-    /// Open the link after that: see [`Self::accept`] and [`Self::own`].
+    /// Like [`Self::start`], with the secret of a link, for a user without an account where guests
+    /// are not allowed. Redeem the link afterwards with [`Self::accept`] or [`Self::own`].
     ///
     /// # Errors
     /// As [`Self::start`].
@@ -174,8 +175,9 @@ impl Chat {
         Self::begin(cluster, options, Reader::Person, Entry::Invited(secret)).await
     }
 
-    /// As [`Self::start`], for a program that no person reads. Direct messages that it was shown and has marked
-    /// ([`Self::mark`]) are not shown to programs again, but still wait for the account's person.
+    /// Like [`Self::start`], for a program whose output no user reads. Direct messages that it has
+    /// received and marked ([`Self::mark`]) are not delivered to programs again, but stay pending
+    /// for the account's user.
     ///
     /// # Errors
     /// As [`Self::start`].
@@ -194,7 +196,7 @@ impl Chat {
     ) -> Result<(Self, Events), ConnectError> {
         let Prepared { trust, account, mut config, outbox } = prepare(cluster, &options).await?;
         if matches!(entry, Entry::Login { .. } | Entry::Reset { .. }) {
-            // The account that was kept here before is not used, whatever becomes of the password.
+            // The previously stored account is not used, even if the password is rejected.
             (config.token, config.nick) = (Vec::new(), None);
         }
         let left: Vec<Left> = config.journal.iter().flat_map(Journal::messages).map(left).collect();
@@ -251,12 +253,12 @@ impl Chat {
         Ok((chat, Events(told)))
     }
 
-    /// What an earlier process left in the outbox, in the order it was said.
+    /// The messages that an earlier process left in the outbox, in the order they were sent.
     pub fn left(&self) -> &[Left] {
         &self.left
     }
 
-    /// Whether what is said outlives this process.
+    /// Whether there is an outbox, so that pending messages outlive this process.
     pub const fn keeps(&self) -> bool {
         self.keeps
     }
@@ -264,7 +266,7 @@ impl Chat {
     /// Waits until a server has answered.
     ///
     /// # Errors
-    /// [`ConnectError::Refused`], or [`ConnectError::NoServer`] when the patience is over.
+    /// [`ConnectError::Refused`], or [`ConnectError::NoServer`] on timeout.
     pub async fn attached(&self) -> Result<(), ConnectError> {
         let mut state = self.state.clone();
         let reached = state.wait_for(|state| state.server.is_some() || state.ended.is_some());
@@ -278,26 +280,27 @@ impl Chat {
         }
     }
 
-    /// Waits until there is no server, or the session is over; does not wait if that is so.
+    /// Waits until the session is disconnected or has ended. Returns immediately if it already is.
     pub async fn lost(&self) {
         let mut state = self.state.clone();
-        // An error means that it is over.
+        // An error means that the session has ended.
         let _ = state.wait_for(|state| state.server.is_none() || state.ended.is_some()).await;
     }
 
-    /// Why no server was reached, for a person.
+    /// A human-readable description of why no server was reached.
     pub fn troubles(&self) -> String {
         let reasons = self.state.borrow().reasons();
         if reasons.is_empty() { String::new() } else { format!(": {}", reasons.join("; ")) }
     }
 
-    /// Where the session stands now.
+    /// The session's current state.
     pub fn state(&self) -> State {
         self.state.borrow().clone()
     }
 
-    /// The servers' clock, in unix milliseconds; waits until one of them has answered. Whatever ends at a certain time
-    /// ends by this clock, so count from it, not from this machine's clock, which may be wrong.
+    /// The servers' clock in Unix milliseconds. Waits until a server has answered. Expiry times are
+    /// checked against this clock, so compute them from it rather than from the local clock, which
+    /// may be wrong.
     ///
     /// # Errors
     /// As [`Self::attached`].
@@ -309,8 +312,9 @@ impl Chat {
         clock.await.map_err(|_| over())
     }
 
-    /// Why a message was refused, once [`Event::Failed`] has told of it: more exact than its [`Code`]. `None` if it
-    /// failed for another reason. For refusals long ago only the code is known.
+    /// Why a message was refused, in more detail than its [`Code`]. Available once
+    /// [`Event::Failed`] has reported it. Returns `None` if it failed for another reason. For old
+    /// refusals only the code is known.
     pub fn why(&self, ticket: Ticket, failure: &Failure) -> Option<Why> {
         self.refusals.borrow().why(ticket, failure)
     }
@@ -326,7 +330,7 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Asks a feature that came after the first release.
+    /// Sends the request of a feature that was added after the first release.
     async fn ask_feature<F: Feature + Send + 'static>(
         &self,
         feature: F,
@@ -339,7 +343,7 @@ impl Chat {
         answer.await.unwrap_or(Err(Failure::Ended))
     }
 
-    /// Says goodbye and ends the session; what is still unanswered is given up.
+    /// Detaches and ends the session. Unanswered requests are abandoned.
     pub async fn leave_cluster(&self) {
         let (done, ended) = oneshot::channel();
         if self.calls.send(Call::Detach(done)).await.is_ok() {
@@ -354,8 +358,8 @@ fn left((nth, message): (&u64, &Waiting)) -> Left {
     Left { ticket: Ticket::restored(*nth), to, text }
 }
 
-/// The messages of last time that have no id yet. They take places of new ones, and the client refuses more than there
-/// are places. Of the others there can be many more.
+/// The restored messages that have no ID yet. They count against the limit on new messages, which
+/// the client enforces. There can be many more restored messages that do have an ID.
 fn drafts(journal: &Journal) -> BTreeSet<Ticket> {
     let drafts = journal.messages().iter().filter(|(_, message)| message.mid.is_none());
     drafts.map(|(nth, _)| Ticket::restored(*nth)).collect()
@@ -365,7 +369,7 @@ fn invalid(reason: String) -> Failure {
     Failure::Refused(Code::Invalid, reason)
 }
 
-/// A server gave the answer to another question.
+/// The error for an answer that doesn't match the request.
 fn confused() -> Failure {
     Failure::Refused(Code::Protocol, "unexpected response from the server".into())
 }
@@ -378,7 +382,7 @@ mod tests {
     use chatty_core::session::Level;
 
     #[test]
-    fn what_a_server_may_have_since_last_time_takes_no_place_from_new_messages() {
+    fn restored_messages_with_id_do_not_count_against_window() {
         let said = |nth| {
             let (to, text) = (Target::Nick("bob".into()), "hello".into());
             Note::Said { nth, to, text, level: Level::Stored }

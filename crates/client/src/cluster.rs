@@ -1,4 +1,4 @@
-//! Which cluster: its servers to begin with, and the authority that vouches for them.
+//! Locating a cluster: its initial servers and its certificate authority.
 
 mod remembered;
 
@@ -12,12 +12,12 @@ use serde::Deserialize;
 
 use crate::own_files;
 
-/// What a client needs to know of a cluster. Nothing of it is secret.
+/// What a client needs to know about a cluster. None of it is secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cluster {
     /// Its id, if it was read from a folder.
     pub id: Option<ClusterId>,
-    /// The authority's certificate.
+    /// The fingerprint of the certificate authority.
     pub authority: Fingerprint,
     /// Servers whose names are known.
     pub servers: Vec<ServerAddr>,
@@ -27,29 +27,29 @@ pub struct Cluster {
     pub folder: Option<PathBuf>,
 }
 
-/// Why a cluster is not known.
+/// Why a cluster could not be located.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
-    /// The folder has no cluster in it.
+    /// The folder contains no cluster.
     #[error("{} is not a cluster folder: {source}; {}", file.display(), advice(.file))]
     NoFolder {
-        /// The file looked for.
+        /// The expected file.
         file: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: std::io::Error,
     },
-    /// The file there is not as it should be.
+    /// The file is invalid.
     #[error("{}: {what}", file.display())]
     BadFile {
-        /// Which file.
+        /// The file's path.
         file: PathBuf,
         /// What is wrong.
         what: String,
     },
-    /// The URL is not as it should be.
+    /// The URL is invalid.
     #[error("{url:?} is not a cluster URL: {what}")]
     BadUrl {
-        /// As it was given.
+        /// The URL as given.
         url: String,
         /// What is wrong and what to do.
         what: &'static str,
@@ -57,14 +57,14 @@ pub enum ClusterError {
     /// There is no server of that name.
     #[error("no server is named {name:?}; {known}")]
     NoServer {
-        /// As it was given.
+        /// The name as given.
         name: String,
-        /// Which there are.
+        /// A description of the known servers.
         known: String,
     },
 }
 
-/// What to do without a cluster. In a checkout of chatty a script makes one.
+/// Advice for a user who has no cluster. In a checkout of chatty, a script can create one.
 fn advice(file: &Path) -> &'static str {
     let here = std::env::current_dir().unwrap_or_default();
     let file = here.join(file);
@@ -78,17 +78,18 @@ fn advice(file: &Path) -> &'static str {
 }
 
 const SCHEME: &str = "chatty://";
-/// What a client needs, in the folder of a cluster.
+/// The client's configuration file in a cluster's folder.
 const FILE: &str = "client.toml";
-/// The cluster of the folder that one stands in.
+/// The cluster folder within the current directory.
 const HERE: &str = ".chatty";
 
-/// Where `chatty-server up` makes a user's own cluster.
+/// Where `chatty-server up` creates a user's own cluster.
 fn own_folder() -> Option<PathBuf> {
     Some(own_files::data_folder()?.join("chatty"))
 }
 
-/// A URL or a link as it was made. Mails break it into lines, and people copy what is around it.
+/// Cleans up a pasted URL or link. Email wraps it across lines, and users copy the surrounding
+/// punctuation.
 pub fn unbroken(pasted: &str) -> String {
     let is_foreign = |c: char| {
         c.is_whitespace() || matches!(c, '<' | '>' | '"' | '\'' | '\u{200b}' | '\u{feff}')
@@ -119,7 +120,7 @@ struct RawServer {
 }
 
 impl Cluster {
-    /// From a folder, its `client.toml` or a URL, whichever it is.
+    /// Opens a cluster from a folder, its `client.toml` or a URL.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -132,8 +133,8 @@ impl Cluster {
         }
     }
 
-    /// When none is named: that of this folder (`.chatty`), else the user's own, which
-    /// `chatty-server up` makes, else the one that was remembered last ([`Self::remember`]).
+    /// The default cluster: `.chatty` in the current directory, else the user's own from
+    /// `chatty-server up`, else the one last saved by [`Self::remember`].
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -149,19 +150,19 @@ impl Cluster {
         remembered.map_or_else(|| Self::load(here), Ok)
     }
 
-    /// Remembers it for a user who names no cluster and has none of his own.
+    /// Saves this cluster as the default for a user who names none and has none of their own.
     pub fn remember(&self) {
         remembered::write(&self.url());
     }
 
-    /// Its URL.
+    /// The cluster's URL.
     pub fn url(&self) -> String {
         let named = self.servers.iter().map(|server| server.addr.as_str());
         let addresses: Vec<&str> = named.chain(self.seeds.iter().map(String::as_str)).collect();
         format!("{SCHEME}{}/#{}", addresses.join(","), self.authority)
     }
 
-    /// From `client.toml` in the folder of a cluster, or from that file.
+    /// Loads `client.toml`, given its path or its folder.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -180,7 +181,7 @@ impl Cluster {
         }
     }
 
-    /// From the text of `client.toml` in that folder.
+    /// Parses the text of the `client.toml` in this folder.
     ///
     /// # Errors
     /// See [`ClusterError`].
@@ -209,13 +210,14 @@ impl Cluster {
         Ok(Self { id: Some(raw.cluster), authority, servers, seeds: Vec::new(), folder })
     }
 
-    /// From `chatty://host:port,host:port/#<hash of the authority>`. Without the hash anybody on
-    /// the way could pass for the cluster, so it is refused. A link to the cluster is its URL with more behind it.
+    /// Parses `chatty://host:port,host:port/#<hash of the authority>`. A URL without the hash is
+    /// rejected, because anyone on the network path could impersonate the cluster. A link is also
+    /// accepted: it is the URL with a suffix.
     ///
     /// # Errors
     /// See [`ClusterError`].
     pub fn parse_url(url: &str) -> Result<Self, ClusterError> {
-        // A link has its secret there, which no error repeats.
+        // That suffix holds a link's secret, which must not appear in errors.
         let link = url.find('#').and_then(|hash| Some(hash + url.get(hash..)?.find('/')?));
         let url = link.and_then(|end| url.get(..end)).unwrap_or(url);
         let bad = |what| ClusterError::BadUrl { url: url.to_owned(), what };
@@ -239,7 +241,7 @@ impl Cluster {
     /// The address of a server given by name or address.
     ///
     /// # Errors
-    /// [`ClusterError::NoServer`], with those there are.
+    /// [`ClusterError::NoServer`], which lists the known servers.
     pub fn address_of(&self, name_or_addr: &str) -> Result<String, ClusterError> {
         let named = self.servers.iter().find(|server| server.name.as_str() == name_or_addr);
         if let Some(server) = named {
@@ -273,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_url_is_taken_as_a_mail_hands_it_on() {
+    fn url_mangled_by_email_is_accepted() {
         let url = format!("chatty://127.0.0.1:7001,chat.example:7003/#{HASH}");
         let (begin, end) = url.split_at(30);
         let pasted = [
@@ -288,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_leads_to_its_cluster_and_no_error_tells_its_secret() {
+    fn link_parses_as_url_and_errors_omit_its_secret() {
         let url = format!("chatty://127.0.0.1:7001,chat.example:7003/#{HASH}");
         let cluster = Cluster::parse_url(&format!("{url}/join/secret")).unwrap();
         assert_eq!((cluster.url(), Cluster::parse_url(&url).unwrap()), (url, cluster));
@@ -314,7 +316,7 @@ mod tests {
         )
     }
 
-    /// What is read from a folder that has this file, and from the file itself.
+    /// Loads this file both by its folder and by its path.
     fn load(name: &str, file: &[u8]) -> [Result<Cluster, String>; 2] {
         let folder = format!("chatty-cluster-{}-{name}", std::process::id());
         let folder = std::env::temp_dir().join(folder);
@@ -336,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_windows_saved_says_the_same() {
+    fn windows_encodings_are_accepted() {
         let marked = format!("\u{feff}{}", text().replace('\n', "\r\n"));
         let utf16 = |unit: fn(u16) -> [u8; 2]| marked.encode_utf16().flat_map(unit).collect();
         let saved: [Vec<u8>; 3] =
@@ -348,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_in_another_encoding_is_told_with_the_right_one() {
+    fn unsupported_encoding_error_names_utf8() {
         let unmarked: Vec<u8> = text().encode_utf16().flat_map(u16::to_le_bytes).collect();
         for saved in [unmarked, b"# f\xfcr uns\n".to_vec(), vec![0xff, 0xfe, 0x20]] {
             for error in load("foreign", &saved).map(Result::unwrap_err) {

@@ -1,8 +1,10 @@
-//! Drives one [`Client`], or whatever has one in it, over QUIC, or over TCP where no UDP passes: its connection,
-//! its deadlines, its canaries. No decisions but that of the way.
+//! Drives one [`Client`], or a wrapper around one, over QUIC, or over TCP where UDP is blocked. It
+//! manages the connection, deadlines and canary packets. The only decision it makes is the choice
+//! of transport.
 //!
-//! While attached over QUIC and otherwise silent it sends a byte every 110 ms: where the server's process
-//! has died, its machine's kernel answers that nobody listens, and the client probes at once.
+//! While attached over QUIC and otherwise idle, it sends a one-byte canary every 110 ms. If the
+//! server's process has died, its kernel answers that the port is closed, and the client probes
+//! immediately.
 
 mod back;
 mod dial;
@@ -43,49 +45,50 @@ use listeners::Listeners;
 pub use machine::{Machine, Step};
 use renewal::Renewal;
 
-/// Items taken from one read before the deadlines are looked at again.
+/// How many items are handled from one read before the deadlines are checked again.
 const ITEMS_AT_ONCE: usize = 256;
 
-/// Most facts that wait for the program. Beyond, the oldest are dropped.
+/// The maximum number of updates queued for the program. Beyond it, the oldest are dropped.
 const TOLD_MAX: usize = 1024;
 
 /// Which sockets a client dials with.
 #[derive(Clone)]
 pub enum Sockets {
-    /// A new one for each dial. What the kernel says about a dead server's port fails the next send on the same socket,
-    /// whatever its target. That could be a dial of another server, just when it must not wait for a retransmission.
+    /// A new socket for each dial. The kernel's error for a dead server's port fails the next send
+    /// on the same socket, whatever its destination. That could be the dial to another server, just
+    /// when it must not wait for a retransmission.
     Own,
-    /// One for many clients: cheaper for those who measure. They have no TCP.
+    /// One socket for many clients, which is cheaper for benchmarks. There is no TCP fallback.
     Shared(Endpoint),
 }
 
-/// A client on the network. One task owns it and calls [`Self::next`] again and again.
+/// A client connected to the network. One task owns it and calls [`Self::next`] in a loop.
 pub struct Driver<M = Client> {
     machine: M,
     sockets: Sockets,
     trust: Trust,
-    /// Taken in the place of all ways that there are.
+    /// A custom transport that replaces the built-in ones.
     door: Option<Door>,
-    /// Of the last connection, to wait for its goodbye to leave.
+    /// The endpoint of the last connection, kept until its close frame has been sent.
     left: Option<Endpoint>,
     began: Instant,
-    /// Under way. Nobody looks at them while there is a link.
+    /// Dials in progress. They are not polled while there is a connection.
     dials: Vec<(Conn, Dial)>,
     link: Option<Box<Link>>,
-    /// How long QUIC is waited for before TCP is tried, too.
+    /// How long to wait for QUIC before also trying TCP.
     head_start: Duration,
     back: Back,
     listeners: Listeners,
     scratch: Vec<u8>,
     keeper: Option<Keeper>,
     renewal: Option<Renewal>,
-    /// Facts for a program that takes them with an answer.
+    /// Updates for a program that collects them with an answer.
     told: VecDeque<Fact>,
 }
 
 type Dial = Pin<Box<dyn Future<Output = Result<Box<Link>, NoLink>> + Send>>;
 
-/// What one wait brought.
+/// What ended a wait.
 enum Happened {
     Dialed(Conn, Result<Box<Link>, NoLink>),
     Frame(Result<Option<RawFrame>, FrameError>),
@@ -94,7 +97,7 @@ enum Happened {
     Canary,
     Timer,
     Kept(Result<u64, String>),
-    /// There is a way back to QUIC.
+    /// A QUIC connection is ready to replace the TCP one.
     Found,
 }
 
@@ -104,25 +107,25 @@ impl Driver {
         Self::of(Client::new(config, seed), sockets, trust)
     }
 
-    /// Keeps in this file what is said. The configuration has its journal.
+    /// Persists sent messages in this file. The configuration must hold its journal.
     #[must_use]
     pub fn keeping(self, file: OutboxFile) -> Self {
         self.with_outbox(file)
     }
 
-    /// Says that no person reads along: see [`Client::unattended`].
+    /// Declares that no user reads the output: see [`Client::unattended`].
     #[must_use]
     pub fn unattended(self) -> Self {
         Self { machine: self.machine.unattended(), ..self }
     }
 
-    /// With a link: see [`Client::invited`].
+    /// Presents a link's secret: see [`Client::invited`].
     #[must_use]
     pub fn invited(self, secret: Secret) -> Self {
         Self { machine: self.machine.invited(secret), ..self }
     }
 
-    /// What was told of one kind, and not taken yet.
+    /// Removes and returns the queued updates of one kind.
     pub fn take_told<T: Tell>(&mut self) -> Vec<T> {
         let mut taken = Vec::new();
         self.told.retain(|fact| match T::read(fact) {
@@ -135,25 +138,25 @@ impl Driver {
         taken
     }
 
-    /// The machine, to ask it things.
+    /// The client state machine.
     pub const fn client(&self) -> &Client {
         &self.machine
     }
 
-    /// Hands a command over. What it leads to comes out of [`Self::next`].
+    /// Submits a command. Its results come from [`Self::next`].
     pub fn command(&mut self, command: Command) {
         self.machine.handle(self.now(), Input::Command(command));
     }
 
-    /// Asks a feature something. The answer comes out of [`Self::next`], as that of a command.
+    /// Sends a feature request. The answer comes from [`Self::next`], like that of a command.
     pub fn ask<F: Feature>(&mut self, ticket: Ticket, feature: &F) {
         self.machine.ask(self.now(), ticket, feature);
     }
 
-    /// Becomes another account: see [`Client::log_in`].
+    /// Switches to another account: see [`Client::log_in`].
     ///
     /// # Errors
-    /// As there.
+    /// As [`Client::log_in`].
     pub fn log_in(&mut self, login: Login) -> Result<(), Failure> {
         self.machine.log_in(self.now(), login)
     }
@@ -165,7 +168,7 @@ impl Driver {
 }
 
 impl<M: Machine> Driver<M> {
-    /// Drives that machine. Must be called inside a tokio runtime.
+    /// Drives this state machine. Must be called inside a tokio runtime.
     pub fn of(machine: M, sockets: Sockets, trust: Trust) -> Self {
         Self {
             machine,
@@ -186,14 +189,14 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Keeps in this file what is said. The machine began with its journal.
+    /// Persists sent messages in this file. The state machine must have started with its journal.
     #[must_use]
     pub fn with_outbox(mut self, file: OutboxFile) -> Self {
         self.keeper = Some(Keeper::new(file));
         self
     }
 
-    /// Keeps in this file, if there is one, where servers say that they listen over TCP.
+    /// Caches the TCP listeners that servers announce in this file, if one is given.
     #[must_use]
     pub fn with_listeners(self, file: Option<PathBuf>) -> Self {
         Self { listeners: file.map(Listeners::kept_in).unwrap_or_default(), ..self }
@@ -205,19 +208,19 @@ impl<M: Machine> Driver<M> {
         Self { renewal: file.map(Renewal::new), ..self }
     }
 
-    /// Goes to the servers by that door alone, whatever the sockets are.
+    /// Connects only through this custom transport, ignoring the sockets.
     #[must_use]
     pub fn through(mut self, door: Door) -> Self {
         self.door = Some(door);
         self
     }
 
-    /// The machine, to ask it things.
+    /// The state machine.
     pub const fn machine(&self) -> &M {
         &self.machine
     }
 
-    /// Lets the program do something with the machine. What it leads to comes out of [`Self::next`].
+    /// Runs a closure on the state machine. Its results come from [`Self::next`].
     pub fn with(&mut self, does: impl FnOnce(&mut M, Time)) {
         let now = self.now();
         does(&mut self.machine, now);
@@ -227,8 +230,8 @@ impl<M: Machine> Driver<M> {
         Time::from_micros(u64::try_from(self.began.elapsed().as_micros()).unwrap_or(u64::MAX))
     }
 
-    /// What the program is to be told next; waits for it. Cancelling loses nothing. After
-    /// [`Ended`](chatty_core::client::ClientEvent::Ended) nothing comes any more, and this waits for ever.
+    /// Waits for the next event for the program. Cancel-safe. After
+    /// [`Ended`](chatty_core::client::ClientEvent::Ended) it never returns.
     pub async fn next(&mut self) -> M::Told {
         loop {
             if let Some(told) = self.next_ready() {
@@ -244,7 +247,8 @@ impl<M: Machine> Driver<M> {
                 continue;
             }
             let happened = self.wait().await;
-            // Before these nobody looked whether a frame has come: the next turn judges silence.
+            // These wakeups come before the check for incoming frames, so timeouts wait for the
+            // next iteration.
             let looked = !matches!(happened, Happened::Flushed(_) | Happened::Kept(_));
             self.take_in(happened);
             self.offer_way_back();
@@ -256,7 +260,7 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Signs of life that are no items are taken in before silence is judged.
+    /// Reports transport-level signs of life, before the silence timeout is checked.
     fn hear_signs_of_life(&mut self) {
         let now = self.now();
         if let Some(sign) = self.link.as_mut().and_then(|link| link.sign_of_life()) {
@@ -264,7 +268,8 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// The machine knows which moment is a quiet one, so it is asked at each.
+    /// Only the state machine knows when the session is idle, so the upgrade is offered on every
+    /// wakeup.
     fn offer_way_back(&mut self) {
         let now = self.now();
         if let Some(link) = &self.link
@@ -274,7 +279,7 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// What the program is to be told, if something is known already.
+    /// Returns the next event for the program if one is ready.
     pub fn next_ready(&mut self) -> Option<M::Told> {
         loop {
             match self.machine.poll()? {
@@ -284,23 +289,23 @@ impl<M: Machine> Driver<M> {
         }
     }
 
-    /// Waits until the goodbye to the last server has left, but no longer than `limit`.
+    /// Waits at most `limit` for the close frame to be sent to the last server.
     pub async fn settle(mut self, limit: Duration) {
-        // What is done need not be sent again next time.
+        // Record completed messages, so that they are not resent next time.
         if let Some(keeper) = self.keeper.take() {
             keeper.finish().await;
         }
         let left = self.link.and_then(|link| link.close("")).or(self.left);
         if let (Some(endpoint), Sockets::Own) = (left, &self.sockets) {
             endpoint.close("");
-            // Whoever does not hear the goodbye finds out by itself.
+            // A server that misses the close frame times out instead.
             let _ = endpoint.wait_idle(limit).await;
         }
     }
 
     fn perform(&mut self, output: Output) {
         match output {
-            // Told above.
+            // Handled by the caller.
             Output::Emit(_) => {}
             Output::Tell(fact) => {
                 if self.told.len() >= TOLD_MAX {
@@ -346,7 +351,8 @@ impl<M: Machine> Driver<M> {
         let scratch = &self.scratch;
         let pushed = link.writer.push(request.kind(), |body| body.put_slice(scratch));
         if let Err(too_long) = pushed {
-            // Texts and lists are bounded far below a frame: only a mad token is that long.
+            // Texts and lists are limited to far less than a frame, so only a corrupt token can be
+            // this long.
             self.lose(conn, too_long.to_string());
         }
     }
@@ -479,7 +485,7 @@ impl<M: Machine> Driver<M> {
         self.link = Some(link);
     }
 
-    /// Takes in a frame and those that came with it.
+    /// Handles a frame and those that arrived with it.
     fn on_frames(&mut self, first: RawFrame) {
         let now = self.now();
         let mut next = Some(first);
@@ -487,19 +493,19 @@ impl<M: Machine> Driver<M> {
             let (Some(frame), Some(link)) = (next.take(), &mut self.link) else { return };
             let conn = link.conn;
             match Item::decode(frame.kind, &frame.body) {
-                // Nobody but the next dial needs to know that.
+                // Only the next dial needs this.
                 Ok(item) if self.listeners.hear(&item) => {
                     self.machine.handle(now, Input::Heard(conn));
                 }
                 Ok(item) if self.renewal.as_mut().is_some_and(|it| it.holds(conn, &item)) => return,
                 Ok(item) => self.machine.handle(now, Input::Item(conn, item)),
-                // Of a newer version: a sign of life all the same.
+                // An item from a newer version is still a sign of life.
                 Err(DecodeError::Unknown(_)) => self.machine.handle(now, Input::Heard(conn)),
                 Err(error @ DecodeError::Malformed(_)) => {
                     return self.lose(conn, error.to_string());
                 }
             }
-            // The last turn takes no more out of the reader than it can hand over.
+            // The last iteration must not take a frame that it won't handle.
             if left > 0 {
                 match link.reader.next_ready() {
                     Ok(frame) => next = frame,

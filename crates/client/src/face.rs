@@ -28,7 +28,7 @@ impl From<Update> for News {
     }
 }
 
-/// See the module.
+/// A front end's session, with the API of the first release.
 pub struct Face(ViewSession);
 
 impl Face {

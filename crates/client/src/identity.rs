@@ -1,7 +1,7 @@
-//! The account, kept in a file from one run to the next.
+//! The file that stores an account between runs.
 //!
-//! Several processes may share the file: it is replaced as a whole, and while an account is made
-//! for the first time a lock beside it lets one process at a time try, so that two that find none
+//! Several processes may share the file. It is replaced atomically. While the account is first
+//! being created, a lock file admits one process at a time, so two processes that find no account
 //! end up with the same one.
 
 use std::fs::File;
@@ -17,10 +17,10 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::Cluster;
 use crate::own_files;
 
-/// More than an account's file takes.
+/// An upper bound on the size of an account's file.
 const ACCOUNT_BYTES_MAX: usize = 4096;
 
-/// Where the account is kept.
+/// Where the account is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub enum IdentityAt {
     /// In the user's state folder, one file for each cluster and nick.
@@ -32,22 +32,22 @@ pub enum IdentityAt {
     Nowhere,
 }
 
-/// What the file says.
+/// The contents of an account's file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Kept {
-    /// Whose.
+    /// The account's ID.
     pub account: AccountId,
     /// The token, in hexadecimal digits.
     token: String,
 }
 
 impl Kept {
-    /// What is to be kept.
+    /// Creates a record from an account and its token.
     pub fn new(account: AccountId, token: &[u8]) -> Self {
         Self { account, token: hex::encode(token) }
     }
 
-    /// From the text of an account's file; `None` if it says something else.
+    /// Parses an account's file. Returns `None` if it is invalid.
     pub fn parse(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok().filter(|kept: &Self| hex::decode(&kept.token).is_some())
     }
@@ -58,21 +58,21 @@ impl Kept {
     }
 }
 
-/// Why an account could not be kept or read.
+/// Why an account could not be saved or read.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// The file cannot be used.
     #[error("account file {}: {source}", file.display())]
     File {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// The file says something else.
+    /// The file's contents are invalid.
     #[error("{} is not an account file; delete it to start with a new account", file.display())]
     Broken {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
     },
     /// Another process holds the lock.
@@ -81,10 +81,10 @@ pub enum IdentityError {
         file.display()
     )]
     Busy {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
     },
-    /// There is no place for it.
+    /// There is no state folder.
     #[error(
         "there is no folder to store the account in: set HOME or XDG_STATE_HOME, or pass --identity FILE"
     )]
@@ -95,16 +95,16 @@ pub enum IdentityError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdentityFile(PathBuf);
 
-/// What was found.
+/// The result of looking for an account.
 #[derive(Debug)]
 pub enum Found {
-    /// The account of last time.
+    /// The stored account.
     Account(Kept),
-    /// None, and it is this process's turn to make one: hold this until it is saved.
+    /// There is no account, and this process is to create one. Hold the lock until it is saved.
     None(Minting),
 }
 
-/// The right to make the account.
+/// The lock that entitles a process to create the account.
 #[derive(Debug)]
 pub struct Minting {
     _lock: File,
@@ -113,13 +113,13 @@ pub struct Minting {
 
 impl Drop for Minting {
     fn drop(&mut self) {
-        // It is gone once the account is saved.
+        // The file is already gone if the account was saved.
         let _ = std::fs::remove_file(&self.room);
     }
 }
 
 impl IdentityFile {
-    /// This file.
+    /// Uses the file at this path.
     pub const fn new(file: PathBuf) -> Self {
         Self(file)
     }
@@ -135,7 +135,7 @@ impl IdentityFile {
         Ok(Self(find_in(&state.join("chatty").join(cluster), nick)))
     }
 
-    /// Where it is.
+    /// The file's path.
     pub fn path(&self) -> &Path {
         &self.0
     }
@@ -158,7 +158,7 @@ impl IdentityFile {
         Kept::parse(&text).map(Some).ok_or_else(broken)
     }
 
-    /// The account, or the turn to make one; waits for another process that is making it.
+    /// Returns the account, or the lock to create one. Waits if another process is creating it.
     ///
     /// # Errors
     /// See [`IdentityError`].
@@ -169,7 +169,7 @@ impl IdentityFile {
                 return Ok(Found::Account(kept));
             }
             if let Some(lock) = self.try_lock()? {
-                // It may have been made between the look and the lock.
+                // The account may have been created between the check and the lock.
                 return Ok(match self.load()? {
                     Some(kept) => Found::Account(kept),
                     None => {
@@ -190,8 +190,8 @@ impl IdentityFile {
         own_files::lock(&self.beside("lock")).map_err(|error| self.error(error))
     }
 
-    /// Writes as much as an account takes, to make room for [`Self::save`]. An account that cannot be kept is lost with
-    /// its name, so where the disk is full none is asked for.
+    /// Reserves disk space for [`Self::save`]. An account that cannot be saved is lost along with
+    /// its name, so none is requested if the disk is full.
     fn take_room(&self, room: &Path) -> Result<(), IdentityError> {
         let taken = File::create(room).and_then(|mut file| {
             file.write_all(&[b' '; ACCOUNT_BYTES_MAX])?;
@@ -204,40 +204,40 @@ impl IdentityFile {
         own_files::beside(&self.0, suffix)
     }
 
-    /// Keeps an account: the whole file or, if this fails, the one before.
+    /// Saves an account atomically. On failure the previous file remains.
     ///
     /// # Errors
     /// See [`IdentityError`].
     pub fn save(&self, kept: &Kept) -> Result<(), IdentityError> {
-        // Plain strings: JSON has a form for them.
+        // Serializing plain strings cannot fail.
         let text = serde_json::to_string(kept).unwrap_or_default();
-        // Only the first time it is there.
+        // The reservation exists only before the first save.
         let _ = std::fs::remove_file(self.beside("room"));
         own_files::write(&self.0, format!("{text}\n").as_bytes()).map_err(|error| self.error(error))
     }
 
-    /// The same account under another nick too, unless there is one already.
+    /// Copies the account to another nick's file, unless that file exists.
     pub fn copy_to(&self, other: &Self) {
         if let (Ok(Some(kept)), false) = (self.load(), other.0.exists()) {
-            // Without it the new nick begins as a new guest: a pity, not an error.
+            // Failure is ignored: the new nick just starts as a new guest.
             let _ = other.save(&kept);
         }
     }
 
-    /// Where the account kept here is moved when somebody logs in as another one for the first time.
+    /// The backup file to which this account is moved on the first login to another account.
     pub fn before(&self) -> Self {
         Self(self.beside("before"))
     }
 
-    /// Where that account is moved at any time: to the first such place that keeps nobody else.
+    /// The backup file for this account: the first one that holds no other account.
     pub fn before_for(&self, account: AccountId) -> Self {
         let others = (2..u32::MAX).map(|nth| Self(self.beside(&format!("before{nth}"))));
         let mut places = std::iter::once(self.before()).chain(others);
         places.find(|place| !place.keeps_another(account)).unwrap_or_else(|| self.before())
     }
 
-    /// Moves the account that is kept here aside, unless it is `next`, which will be kept here now. Somebody who loses
-    /// a guest's file loses the guest. Returns the new file.
+    /// Backs up the stored account, unless it is `next`, which is about to be stored here. A guest
+    /// account is lost with its file. Returns the backup's path.
     pub(crate) fn put_aside(&self, next: AccountId) -> Result<Option<PathBuf>, IdentityError> {
         let Some(kept) = self.load()?.filter(|kept| kept.account != next) else { return Ok(None) };
         let before = self.before_for(kept.account);
@@ -245,7 +245,8 @@ impl IdentityFile {
         Ok(Some(before.0))
     }
 
-    /// The same account may be kept beside this file under other names: they get its token.
+    /// Writes this file's token to the neighbouring files that store the same account under other
+    /// names.
     pub(crate) fn renew_copies(&self) {
         let (Ok(Some(kept)), Some(folder)) = (self.load(), self.0.parent()) else { return };
         let files = std::fs::read_dir(folder).into_iter().flatten().flatten();
@@ -254,7 +255,7 @@ impl IdentityFile {
             if is_kept
                 && file.load().is_ok_and(|held| held.is_some_and(|h| h.account == kept.account))
             {
-                // What cannot be written there is as old as it was.
+                // A copy that can't be written keeps its old token.
                 let _ = file.save(&kept);
             }
         }
@@ -273,12 +274,12 @@ impl IdentityFile {
         own_files::write(&file, tag.as_bytes()).ok().map(|()| tag)
     }
 
-    /// Whether somebody keeps the account still: it may have been deleted meanwhile.
+    /// Whether the file exists. It may have been deleted in the meantime.
     pub fn exists(&self) -> bool {
         self.0.exists()
     }
 
-    /// Whether it keeps somebody else than that account.
+    /// Whether the file stores a different account than this one.
     pub(crate) fn keeps_another(&self, account: AccountId) -> bool {
         self.load().is_ok_and(|kept| kept.is_some_and(|kept| kept.account != account))
     }
@@ -290,8 +291,8 @@ pub(crate) fn supersedes(newer: &[u8], older: &[u8]) -> bool {
     tokens.is_some_and(|(newer, older)| newer.supersedes(&older))
 }
 
-/// The file of a nick in that folder. Nicks that differ in the case of letters are one nick and
-/// have one file, named in lower case; one that was made under another spelling is found still.
+/// The file of a nick in this folder. Nicks that differ only in case share one file with a
+/// lowercase name. An existing file with another spelling is still found.
 fn find_in(folder: &Path, nick: &str) -> PathBuf {
     let name = file_name(&nick.to_lowercase());
     let (file, as_spelt) = (folder.join(&name), folder.join(file_name(nick)));
@@ -304,8 +305,8 @@ fn find_in(folder: &Path, nick: &str) -> PathBuf {
     spelt.next().map_or(file, |spelt| folder.join(spelt))
 }
 
-/// A file name of its own for each name: whatever would leave the folder, and the mark that says
-/// so, stand as their numbers.
+/// A unique file name for each name. Characters that could escape the folder, and `%` itself, are
+/// percent-encoded.
 fn file_name(name: &str) -> String {
     let mut file = String::with_capacity(name.len() + 3);
     for (at, c) in name.chars().enumerate() {
@@ -318,21 +319,22 @@ fn file_name(name: &str) -> String {
     file + ".id"
 }
 
-/// The nick of somebody without any name.
+/// The nick of a user who has no name at all.
 const GUEST: &str = "guest";
 
-/// The nick of a user who gave none: as [`known_nick`], else `guest`.
+/// The default nick: [`known_nick`], else `guest`.
 pub fn default_nick() -> String {
     known_nick().unwrap_or_else(|| GUEST.into())
 }
 
-/// `$CHATTY_NICK`, else the login name, made to fit; `None` if this user has no name here.
+/// `$CHATTY_NICK`, else the login name, adjusted to be a valid nick. `None` if the user has no name
+/// on this system.
 pub fn known_nick() -> Option<String> {
     nick_of_environment().or_else(nick_of_user)
 }
 
-/// The nick of a user who gave none, in that cluster. If no variable names him and he has an account as a guest there,
-/// he goes on as that guest until he has one under his login name.
+/// The default nick in this cluster. If no variable names the user and they have an account as
+/// `guest`, they keep using it until they have one under their login name.
 pub(crate) fn nick_in(cluster: &Cluster) -> String {
     if let Some(nick) = nick_of_environment() {
         return nick;
@@ -348,13 +350,13 @@ fn nick_of_environment() -> Option<String> {
     given.find_map(|name| fit_nick(&name))
 }
 
-/// Services, containers and `env -i` have no variables, and a login name all the same.
+/// Services, containers and `env -i` have no such variables but still have a login name.
 fn nick_of_user() -> Option<String> {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok()??;
     fit_nick(&user.name)
 }
 
-/// The nearest nick that is allowed, if anything of it is.
+/// The closest valid nick, if there is one.
 fn fit_nick(name: &str) -> Option<String> {
     let replaced = name.trim().chars().map(|c| match c {
         '~' => '-',
@@ -378,7 +380,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_account_is_found_again_and_nobody_else_reads_it() {
+    async fn account_round_trips_and_file_is_private() {
         let file = file("again");
         let patience = Duration::from_secs(1);
         let Found::None(minting) = file.find(patience).await.unwrap() else { panic!() };
@@ -391,7 +393,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_second_to_find_none_waits_and_gets_the_account_of_the_first() {
+    async fn second_process_waits_and_gets_first_account() {
         let file = file("second");
         let Found::None(minting) = file.find(Duration::ZERO).await.unwrap() else { panic!() };
         let busy = file.find(Duration::from_millis(30)).await;
@@ -444,7 +446,7 @@ mod tests {
     }
 
     #[test]
-    fn login_names_are_made_to_fit() {
+    fn login_names_become_valid_nicks() {
         assert_eq!(fit_nick("ann lee").as_deref(), Some("ann_lee"));
         assert_eq!(fit_nick("-x~y").as_deref(), Some("x-y"));
         assert_eq!(fit_nick("#@"), None);

@@ -1,14 +1,14 @@
-//! The outbox in a file: what a client was told to say, until it is replicated.
+//! The outbox file, which persists a client's messages until they are replicated.
 //!
-//! A header says what the file is and of which cluster. After it stand frames, each a batch of
-//! notes ([`chatty_core::client::Note`]) with a checksum over its place and its bytes. A frame is
-//! fsynced before the next one is written, so only the last one can be torn by a crash: it is
-//! dropped, and nothing that it noted has left the process. A broken frame before a sound one is
-//! damage, and the file is refused: an id lost from the middle would let a message be said twice.
-//! Damage to the last frame looks like a torn one.
+//! A header identifies the file and its cluster. It is followed by frames, each a batch of records
+//! ([`chatty_core::client::Note`]) with a checksum over its offset and bytes. Each frame is fsynced
+//! before the next is written, so a crash can only tear the last one. That frame is dropped, and
+//! nothing that it recorded has left the process. An invalid frame before a valid one is
+//! corruption, and the file is rejected, because losing an ID from the middle could post a message
+//! twice. Corruption of the last frame is indistinguishable from a torn write.
 //!
-//! One process at a time has the file (a lock on it, gone with the process). It is written anew,
-//! beside, and renamed whenever it is opened and when it has grown.
+//! A file lock, released when the process exits, admits one process at a time. The file is
+//! compacted, by writing a new file and renaming it, whenever it is opened and when it has grown.
 
 mod owner;
 
@@ -29,76 +29,77 @@ const MAGIC: &[u8; 16] = b"chatty outbox 1\n";
 /// Magic, cluster, checksum.
 const HEADER_BYTES: usize = 16 + 32 + SUM_BYTES;
 const SUM_BYTES: usize = 8;
-/// In front of each frame, to find sound ones behind a broken one.
+/// Precedes each frame, so that valid frames can be found after a corrupt one.
 const MARKER: &[u8; 4] = b"\xf0\x9fbx";
 /// Marker, length, checksum.
 const FRAME_HEAD_BYTES: usize = 4 + 4 + SUM_BYTES;
-/// A file is written anew when it is four times as long as after the last time, and this long.
+/// The file is compacted when it exceeds both this size and four times its size after the last
+/// compaction.
 const REWRITE_BYTES_MIN: u64 = 64 * 1024;
 
-/// Where what is said waits to be replicated.
+/// Where sent messages are stored until they are replicated.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub enum OutboxAt {
-    /// In this process alone.
+    /// Only in this process's memory.
     #[default]
     Nowhere,
-    /// In a file beside the account's, one for each cluster and nick. While another process has
-    /// it, in this process alone.
+    /// In a file next to the account's, one per cluster and nick. Falls back to memory while
+    /// another process holds that file.
     BesideIdentity,
     /// In this file.
     File(PathBuf),
 }
 
-/// Why a file cannot be the outbox. It was not changed.
+/// Why a file cannot be used as the outbox. The file was not modified.
 #[derive(Debug, thiserror::Error)]
 pub enum OutboxError {
-    /// The system refuses.
+    /// An I/O operation failed.
     #[error("the outbox {}: {source}", file.display())]
     File {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         source: io::Error,
     },
-    /// Another process has it.
+    /// Another process has it open.
     #[error("another chatty has the outbox {} open; quit it, or use another file", file.display())]
     Busy {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
     },
-    /// It is something else.
+    /// It is not an outbox.
     #[error("{} is not a chatty outbox; use another file", file.display())]
     Foreign {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
     },
-    /// It is another cluster's.
+    /// It belongs to another cluster.
     #[error("the outbox {} belongs to another cluster; use another file", file.display())]
     OtherCluster {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
     },
-    /// It is another account's, and messages wait in it.
+    /// It holds pending messages of another account.
     #[error(
         "the outbox {} holds {} of another account; use that account's --nick or --identity, or another file", file.display(), messages(*.count)
     )]
     OtherAccount {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
         /// How many messages.
         count: usize,
     },
-    /// Its bytes have changed.
+    /// It is corrupt.
     #[error(
         "the outbox {} is damaged at byte {at}: sending from it could duplicate messages. Move \
          it away; {} can be read in it", file.display(), messages(*.count)
     )]
     Damaged {
-        /// Which.
+        /// The file's path.
         file: PathBuf,
-        /// Where.
+        /// The byte offset of the corruption.
         at: usize,
-        /// Messages that waited before that place.
+        /// The number of pending messages before that offset.
         count: usize,
     },
 }
@@ -107,21 +108,21 @@ fn messages(count: usize) -> String {
     if count == 1 { "1 message".into() } else { format!("{count} messages") }
 }
 
-/// An outbox that this process has.
+/// An outbox that this process has open.
 #[derive(Debug)]
 pub struct OutboxFile {
     path: PathBuf,
     cluster: [u8; 32],
-    /// The newest file of that name, locked.
+    /// The current file at that path, locked.
     file: File,
     length: u64,
-    /// Its length when it was written anew.
+    /// Its length after the last compaction.
     base: u64,
     contents: Contents,
 }
 
 impl OutboxFile {
-    /// Opens or makes the file, readable by its owner alone, and takes out what it holds.
+    /// Opens or creates the file, readable only by its owner, and loads its contents.
     ///
     /// # Errors
     /// See [`OutboxError`].
@@ -129,7 +130,7 @@ impl OutboxFile {
         Self::find(path, cluster)?.begin()
     }
 
-    /// As [`Self::open`], for messages of this owner alone.
+    /// Like [`Self::open`], but rejects a file with another owner's messages.
     ///
     /// # Errors
     /// See [`OutboxError`].
@@ -145,7 +146,7 @@ impl OutboxFile {
         found.begin()
     }
 
-    /// The file as it is, locked; nothing is written yet.
+    /// Locks and reads the file without writing to it.
     fn find(path: &Path, cluster: &Cluster) -> Result<Self, OutboxError> {
         let error = |source| OutboxError::File { file: path.to_owned(), source };
         let (path, mut file) = lock(path)?;
@@ -163,20 +164,20 @@ impl OutboxFile {
         }
     }
 
-    /// Where it is.
+    /// The file's path.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// What it holds.
+    /// The journal that the file holds.
     pub const fn journal(&self) -> &Journal {
         &self.contents.journal
     }
 
-    /// Writes notes down; they are on disk when this returns.
+    /// Appends records. They are on disk when this returns.
     ///
     /// # Errors
-    /// What the system says. Then the file holds them or not: see [`Self::give_up`].
+    /// The I/O error. The file may or may not hold the records then: see [`Self::give_up`].
     pub fn append(&mut self, notes: Vec<Note>) -> io::Result<()> {
         let frame = frame(self.length, &notes)?;
         for note in notes {
@@ -190,17 +191,17 @@ impl OutboxFile {
         self.file.sync_data()
     }
 
-    /// Empties the file after a failure: half of what was said is worse than nothing, since a
-    /// message without its id would be said again.
+    /// Truncates the file after a failure. A partial journal is worse than none, because a message
+    /// without its ID would be posted again.
     ///
     /// # Errors
-    /// What the system says: then the file must not be used again.
+    /// The I/O error. The file must not be used again then.
     pub fn give_up(self) -> io::Result<()> {
         self.file.set_len(0)?;
         self.file.sync_data()
     }
 
-    /// Writes the fewest notes into a new file and puts it in place of this one.
+    /// Replaces the file with one that holds the minimal equivalent records.
     fn rewrite(&mut self) -> io::Result<()> {
         let mut bytes = header(&self.cluster);
         let notes = self.contents.notes();
@@ -210,7 +211,7 @@ impl OutboxFile {
         }
         let draft = own_files::beside(&self.path, "new");
         self.file = own_files::replace(&self.path, &draft, |file| {
-            // Nobody else opens drafts of an outbox that is locked.
+            // No other process opens the temporary file of a locked outbox.
             file.try_lock()?;
             file.write_all(&bytes)
         })?;
@@ -220,11 +221,11 @@ impl OutboxFile {
     }
 }
 
-/// The file that has that name now, locked; and where it really is.
+/// Locks the file that is currently at this path. Returns its canonical path too.
 fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
     let error = |source| OutboxError::File { file: path.to_owned(), source };
     loop {
-        // A pipe or a device is not opened: that alone could block, or do something.
+        // Don't open a pipe or a device: that alone could block or have side effects.
         if std::fs::metadata(path).is_ok_and(|found| !found.is_file()) {
             return Err(OutboxError::Foreign { file: path.to_owned() });
         }
@@ -232,7 +233,7 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
             return Err(OutboxError::Busy { file: path.to_owned() });
         };
         let path = path.canonicalize().map_err(error)?;
-        // Another process may have put a new file in its place between the opening and the lock.
+        // Another process may have replaced the file between the open and the lock.
         let (mine, named) = (file.metadata().map_err(error)?, path.metadata().map_err(error)?);
         if (mine.dev(), mine.ino()) == (named.dev(), named.ino()) {
             return Ok((path, file));
@@ -240,13 +241,13 @@ fn lock(path: &Path) -> Result<(PathBuf, File), OutboxError> {
     }
 }
 
-/// The cluster in 32 bytes: a hash of its authority's name.
+/// A 32-byte cluster ID: the hash of its authority's fingerprint.
 fn id(cluster: &Cluster) -> [u8; 32] {
     let whole = digest(&SHA256, cluster.authority.to_string().as_bytes());
     first(whole.as_ref())
 }
 
-/// The first bytes of a hash, which has at least as many.
+/// The first `N` bytes of a hash, which must be at least that long.
 fn first<const N: usize>(hash: &[u8]) -> [u8; N] {
     let mut bytes = [0; N];
     bytes.iter_mut().zip(hash).for_each(|(to, from)| *to = *from);
@@ -263,10 +264,10 @@ fn frame(at: u64, notes: &Vec<Note>) -> io::Result<Vec<u8>> {
     frame_of(at, &Note::encode(notes))
 }
 
-/// A frame around encoded notes, to stand at that place of a file.
+/// Wraps encoded records in a frame for this file offset.
 ///
 /// # Errors
-/// They are too long.
+/// The records are too long.
 #[doc(hidden)]
 pub fn frame_of(at: u64, body: &[u8]) -> io::Result<Vec<u8>> {
     let length = u32::try_from(body.len()).map_err(|_| io::ErrorKind::FileTooLarge)?.to_le_bytes();
@@ -274,7 +275,7 @@ pub fn frame_of(at: u64, body: &[u8]) -> io::Result<Vec<u8>> {
     Ok([&MARKER[..], &length, &sum, body].concat())
 }
 
-/// An outbox of that cluster with nothing in it.
+/// The bytes of an empty outbox for this cluster.
 #[doc(hidden)]
 pub fn empty(cluster: &Cluster) -> Vec<u8> {
     header(&id(cluster))
@@ -284,7 +285,7 @@ fn sum(parts: &[&[u8]]) -> [u8; SUM_BYTES] {
     first(digest(&SHA256, &parts.concat()).as_ref())
 }
 
-/// What the bytes of an outbox of that cluster say; `path` is for the errors.
+/// Parses an outbox of this cluster. `path` is only used in errors.
 ///
 /// # Errors
 /// See [`OutboxError`].
@@ -329,7 +330,8 @@ fn read(path: &Path, cluster: &[u8; 32], bytes: &[u8]) -> Result<Contents, Outbo
     Ok(contents)
 }
 
-/// The frame at a place and where the next one begins; `None` if there is no sound one.
+/// Returns the frame at this offset and the offset of the next, or `None` if there is no valid
+/// frame.
 fn frame_at(bytes: &[u8], at: usize) -> Option<(Vec<Note>, usize)> {
     let rest = bytes.get(at..)?.strip_prefix(MARKER)?;
     let (length, rest) = rest.split_first_chunk::<4>()?;

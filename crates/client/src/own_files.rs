@@ -1,16 +1,16 @@
-//! Files of this user, which nobody else may read.
+//! Files that only the current user can read.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-/// The folder for what programs remember, such as accounts; `None` if this user has none.
+/// The folder for program state, such as accounts. `None` if the user has none.
 pub(crate) fn state_folder() -> Option<PathBuf> {
     folder("XDG_STATE_HOME", ".local/state")
 }
 
-/// The folder for the user's own data, such as a cluster; `None` if he has none.
+/// The folder for user data, such as a cluster. `None` if the user has none.
 pub(crate) fn data_folder() -> Option<PathBuf> {
     folder("XDG_DATA_HOME", ".local/share")
 }
@@ -20,14 +20,14 @@ fn folder(variable: &str, in_home: &str) -> Option<PathBuf> {
     folder(variable).or_else(|| Some(folder("HOME")?.join(in_home)))
 }
 
-/// How such a file is opened to be written. It is made if need be.
+/// The options to open a private file for writing, creating it if needed.
 fn own() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.write(true).create(true).mode(0o600);
     options
 }
 
-/// The path of a file beside that one: its name, a dot and the suffix.
+/// The path of a sibling file: the same name with a dot and `suffix` appended.
 pub(crate) fn beside(file: &Path, suffix: &str) -> PathBuf {
     let mut name = file.to_owned().into_os_string();
     name.push(".");
@@ -35,7 +35,8 @@ pub(crate) fn beside(file: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
-/// Opens a file and locks it; makes it, and the folders above it, if it is not there. `None`: another process has it.
+/// Opens and locks a file, creating it and its parent folders if needed. Returns `None` if another
+/// process holds the lock.
 pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
     if let Some(folder) = path.parent().filter(|folder| !folder.as_os_str().is_empty()) {
         DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
@@ -48,7 +49,8 @@ pub(crate) fn lock(path: &Path) -> io::Result<Option<File>> {
     }
 }
 
-/// Writes a file: the whole of it or, if this fails, the one before stays. A symbolic link to a file is followed.
+/// Writes a file atomically: on failure the previous contents remain. Follows a symbolic link to a
+/// file.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
     if fs::metadata(path).is_ok_and(|found| !found.is_file() && !found.is_dir()) {
@@ -59,8 +61,8 @@ pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     sync_name(path)
 }
 
-/// Puts a draft in the place of a file once it is written and on the disk. Its name is safe from a power cut after
-/// [`sync_name`].
+/// Writes and syncs the temporary file `draft`, then renames it to `path`. The rename is durable
+/// after [`sync_parent`].
 pub(crate) fn replace(
     path: &Path,
     draft: &Path,
@@ -74,12 +76,12 @@ pub(crate) fn replace(
         Ok(file)
     };
     written().inspect_err(|_: &io::Error| {
-        // What is left of the draft is of no use; that it cannot be removed changes nothing.
+        // The temporary file is useless now. Failing to remove it does no harm.
         let _ = fs::remove_file(draft);
     })
 }
 
-/// Writes the folder in which a file is: until then a power cut takes its new name back.
+/// Syncs a file's parent folder. Until then, a power cut can undo a rename.
 pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     File::open(folder.unwrap_or(Path::new(".")))?.sync_all()

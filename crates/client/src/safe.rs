@@ -1,4 +1,4 @@
-//! Texts of other people on a terminal: nothing in them may steer it.
+//! Sanitizes untrusted text, so that it cannot control the terminal.
 
 use chatty_core::types::calendar::civil;
 use chatty_core::types::visible::changes_neighbours;
@@ -8,9 +8,8 @@ fn is_unsafe(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}' | '\u{2029}') || changes_neighbours(c)
 }
 
-/// The text on one line: line breaks and tabs become a mark or a blank, every other control
-/// character (also the one-byte forms of escape sequences, and what turns the direction of
-/// writing) becomes U+FFFD.
+/// Puts the text on one line. Line breaks become a symbol and tabs a space. Every other control
+/// character, including one-byte escape sequences and bidirectional controls, becomes U+FFFD.
 pub fn one_line(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     let mut chars = text.chars().peekable();
@@ -26,8 +25,8 @@ pub fn one_line(text: &str) -> String {
     safe
 }
 
-/// JSON in which no control character stands as itself, not even those that JSON allows
-/// (U+007F to U+009F hold one-byte escape sequences).
+/// A JSON formatter that escapes all control characters, even those that JSON allows (U+007F to
+/// U+009F include one-byte escape sequences).
 #[derive(Clone, Copy, Debug, Default)]
 struct Escaped;
 
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn escape_sequences_lose_their_teeth() {
+    fn escape_sequences_are_neutralized() {
         assert_eq!(one_line("a\x1b[2Jb\u{9b}31mc"), "a\u{fffd}[2Jb\u{fffd}31mc");
         assert_eq!(one_line("two\r\nlines\tand"), "two ⏎ lines and");
         assert_eq!(one_line("\u{202e}evil\u{61c}"), "\u{fffd}evil\u{fffd}");
@@ -96,7 +95,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn no_text_steers_a_terminal_and_json_keeps_it_whole(text in any::<String>()) {
+        fn output_has_no_control_characters_and_json_round_trips(text in any::<String>()) {
             prop_assert!(!one_line(&text).contains(is_unsafe));
             let written = json(&text).unwrap();
             prop_assert!(!written.contains(is_unsafe));

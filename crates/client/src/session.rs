@@ -21,12 +21,12 @@ use crate::driver::{Driver, Machine, Sockets, Step};
 use crate::own_files;
 use tokio::task::JoinHandle;
 
-/// The room for somebody who is in none.
+/// The room for a user who is in none.
 const LANDING: &str = "lobby";
-/// What to tell somebody who has another session open.
+/// The warning for a user who has another session open.
 const NO_OUTBOX: &str =
     "another chatty of yours is running: if this one crashes, its unsent messages are lost";
-/// How long a goodbye waits for its answer.
+/// How long to wait for the connection to close.
 const SETTLE: Duration = Duration::from_millis(200);
 
 /// An event that a front end reacts to.
@@ -67,15 +67,15 @@ impl Machine for View {
     }
 }
 
-/// See the module.
+/// An interactive session for a front end.
 pub struct ViewSession {
     driver: Driver<View>,
     account: Account,
     drafts: Option<Drafts>,
-    /// Whether there is a file of what was said and is not safe yet.
+    /// Whether pending messages are persisted in an outbox file.
     has_outbox: bool,
     has_offered_password: bool,
-    /// What [`View::renewals`] said when the account was kept under all its names.
+    /// The value of [`View::renewals`] when all copies of the account's file were last updated.
     renewals: u64,
 }
 
@@ -83,12 +83,12 @@ pub struct ViewSession {
 struct Drafts {
     file: PathBuf,
     writing: Option<JoinHandle<io::Result<()>>>,
-    /// What is to be written next.
+    /// The contents to write next.
     next: Option<Vec<u8>>,
 }
 
 impl Drafts {
-    /// Writes what waits, unless something is being written.
+    /// Starts the next write, unless one is in progress.
     fn go_on(&mut self) {
         if self.writing.is_none()
             && let Some(next) = self.next.take()
@@ -99,7 +99,7 @@ impl Drafts {
         }
     }
 
-    /// Waits for the end of what is being written. Cancelling loses nothing.
+    /// Waits for the write in progress. Cancel-safe.
     async fn written(&mut self) -> io::Result<()> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let written = writing.await;
@@ -108,7 +108,7 @@ impl Drafts {
         written.unwrap_or_else(|error| Err(io::Error::other(error)))
     }
 
-    /// The end: all of it is written. That it cannot be was told, or is a pity.
+    /// Writes everything that remains. An error has either been reported already or is ignored.
     async fn finish(self) {
         if let Some(writing) = self.writing {
             let _ = writing.await;
@@ -127,7 +127,7 @@ impl ViewSession {
     pub async fn start(cluster: &Cluster, options: Options) -> Result<Self, ConnectError> {
         let Prepared { trust, account, config, outbox } = prepare(cluster, &options).await?;
         let file = account.drafts_path();
-        // A file that cannot be read is as none: what was half said is a pity, not an error.
+        // An unreadable file is treated as missing. Losing drafts is not fatal.
         let kept = file.as_ref().and_then(|file| std::fs::read(file).ok()).unwrap_or_default();
         let drafts = file.map(|file| Drafts { file, writing: None, next: None });
         let landing = LANDING.to_owned();
@@ -225,7 +225,7 @@ impl ViewSession {
         (count + view.unsaid(), if self.has_outbox { count } else { 0 })
     }
 
-    /// Waits for the next update. Cancelling loses nothing.
+    /// Waits for the next update. Cancel-safe.
     pub async fn next(&mut self) -> Update {
         loop {
             let written = async {
@@ -276,7 +276,7 @@ impl ViewSession {
         Some(news)
     }
 
-    /// Keeps the account's file as the session goes on.
+    /// Keeps the account's file up to date during the session.
     fn note(&mut self, event: ClientEvent) -> Option<Update> {
         let renewals = self.driver.machine().renewals();
         if std::mem::replace(&mut self.renewals, renewals) != renewals {
@@ -306,7 +306,7 @@ impl ViewSession {
         }
     }
 
-    /// Without a place for what is half said the session goes on, and that is said once.
+    /// Stops saving drafts and reports that once. The session continues.
     fn give_up_drafts(&mut self, error: &io::Error) {
         let Some(Drafts { file, .. }) = self.drafts.take() else { return };
         let text = format!("drafts can't be saved: {}: {error}", file.display());
@@ -321,7 +321,7 @@ impl ViewSession {
                 self.show_info(format!("the account previously stored here was moved to {file}"));
             }
             Err(error) => {
-                // Said once.
+                // Report the error only once.
                 self.account.give_up();
                 let text = error.to_string();
                 self.driver.with(|view, _| view.trouble(text));

@@ -1,4 +1,4 @@
-//! What a program is told, in words it can use: events with their bodies read.
+//! The events that a program receives, with their bodies decoded.
 
 use chatty_core::client::{Attached, Client, ClientEvent, Failure, LostWhy, MessageState, Ticket};
 use chatty_core::event::{Body, Rank, Retention};
@@ -6,95 +6,96 @@ use chatty_core::id::{AccountId, Mid, RoomId, Slot};
 use chatty_core::session::{Line, RoomClosed};
 use chatty_core::time::Key;
 
-/// What a program is told.
+/// An event of a session.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A server answers.
+    /// The client has attached to a server.
     Attached(Attached),
-    /// The server is lost; another one is being dialled.
+    /// The connection was lost. Another server is being dialled.
     Lost {
-        /// Which.
+        /// The lost server.
         server: Slot,
-        /// Why.
+        /// The reason.
         why: LostWhy,
     },
-    /// A server could not be attached to; the next one is tried.
+    /// Attaching to a server failed. The next one is tried.
     Unreachable {
         /// host:port.
         addr: String,
-        /// Why.
+        /// The reason.
         why: LostWhy,
     },
-    /// No server is known that takes writes now: what is said is held back, and tried again here.
+    /// No known server accepts writes right now. Messages are held and retried on this server.
     Held {
-        /// Where the client is.
+        /// The current server.
         server: Slot,
-        /// Why that one takes none.
+        /// Why it accepts no writes.
         why: LostWhy,
     },
-    /// Somebody said something in an open room.
+    /// A message in an open room.
     Message(Message),
-    /// A direct message, from somebody or to somebody.
+    /// A direct message, received or sent.
     Direct(Message),
-    /// Something else happened.
+    /// Any other timeline event.
     Happened(Happening),
-    /// A message of this client reached another level.
+    /// One of this client's messages reached a new durability level.
     State(MessageState),
-    /// A message of this client was refused.
+    /// One of this client's messages was refused.
     Failed {
-        /// Which.
+        /// The message's ticket.
         ticket: Ticket,
-        /// Why.
+        /// The reason.
         failure: Failure,
     },
-    /// The session is out of a room that it had open.
+    /// The session was removed from a room that it had open.
     RoomClosed(RoomClosed),
-    /// The account goes by this name now.
+    /// The account's name is now this.
     Named {
         /// The name.
         nick: String,
-        /// The name asked for, when somebody else holds it.
+        /// The requested name, if someone else has it.
         taken: Option<String>,
     },
-    /// Something a person should read.
+    /// A notice for the user.
     Notice(String),
-    /// These messages are in the outbox's file: they are said also when this process dies now and
-    /// another one begins with the file.
+    /// These messages are persisted in the outbox. They are sent even if this process dies now and
+    /// another starts with the same file.
     Kept(Vec<Ticket>),
-    /// The outbox's file cannot be written, for this reason. It was emptied; the session goes on
+    /// The outbox cannot be written, for this reason. It was emptied, and the session continues
     /// without it.
     Unkept(String),
-    /// The last event: `None` after a goodbye, else why the client cannot go on.
+    /// The last event: `None` after detaching, otherwise why the client cannot continue.
     Ended(Option<Failure>),
 }
 
-/// Something that was said.
+/// A chat message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
-    /// The room's name; of a direct message `@` and the other person's name.
+    /// The room's name. For a direct message, `@` and the other user's name.
     pub room: String,
-    /// The room.
+    /// The room's ID.
     pub room_id: RoomId,
-    /// The message.
+    /// The message's ID.
     pub mid: Mid,
-    /// Its place in the timeline.
+    /// Its position in the timeline.
     pub key: Key,
-    /// Who said it.
+    /// The author.
     pub account: AccountId,
-    /// His name then.
+    /// The author's name at the time.
     pub nick: String,
-    /// To whom, by name, if it is a direct message.
+    /// The recipient's name, if it is a direct message.
     pub to: Option<String>,
-    /// What.
+    /// The message text.
     pub text: String,
-    /// When, in unix milliseconds by the clock of the server that took it.
+    /// The time in Unix milliseconds, by the clock of the server that accepted it.
     pub time_ms: u64,
-    /// Whether it is more than a second older than the newest line shown before it.
+    /// Whether it is more than a second older than the newest entry delivered before it.
     pub late: bool,
 }
 
 impl Message {
-    /// Reads a line; `None` if it is no message. `room` is the room's name as far as it is known.
+    /// Decodes a timeline entry. Returns `None` if it is not a message. `room` is the room's name,
+    /// if known.
     pub fn of(line: &Line, late: bool, room: Option<&str>, me: AccountId) -> Option<Self> {
         let event = &line.event;
         let (nick, text, to, room) = match event.body()? {
@@ -124,57 +125,57 @@ impl Message {
     }
 }
 
-/// Something that happened in a room.
+/// A timeline event other than a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Happening {
-    /// The room's name; `None` for a change of name, which is of no room.
+    /// The room's name. `None` for a user's name change, which belongs to no room.
     pub room: Option<String>,
-    /// Its place in the timeline.
+    /// Its position in the timeline.
     pub key: Key,
-    /// Who did it.
+    /// The actor.
     pub account: AccountId,
-    /// His name then.
+    /// The actor's name at the time.
     pub nick: String,
-    /// When, in unix milliseconds.
+    /// The time in Unix milliseconds.
     pub time_ms: u64,
     /// As in [`Message`].
     pub late: bool,
-    /// What.
+    /// The kind of event and its details.
     pub what: What,
 }
 
-/// What happened.
+/// The kind of a [`Happening`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
     /// The actor joined the room.
     Joined,
     /// The actor left the room.
     Left,
-    /// The actor put somebody out.
+    /// The actor removed a user from the room.
     Kicked {
-        /// Whom.
+        /// The removed user.
         account: AccountId,
-        /// His name then.
+        /// Their name at the time.
         nick: String,
         /// May be empty.
         reason: String,
     },
-    /// The actor made somebody op, or not.
+    /// The actor granted or revoked a user's moderator role.
     Role {
-        /// Whom.
+        /// The user's name.
         nick: String,
-        /// What he became.
+        /// Their new role.
         rank: Rank,
     },
     /// The actor set the topic.
     Topic(String),
-    /// The actor said how long the room's messages are kept.
+    /// The actor set the room's retention policy.
     Kept(Retention),
-    /// The actor made the room.
+    /// The actor created the room.
     Created,
-    /// The actor changed his name from this one.
+    /// The actor changed their name.
     Renamed {
-        /// Empty for a new account.
+        /// The previous name. Empty for a new account.
         before: String,
     },
 }
@@ -213,8 +214,8 @@ impl Happening {
 }
 
 impl Event {
-    /// Reads what the machine tells; `None` for what a program has no use for (events of a newer
-    /// version, and answers, which go to whoever asked).
+    /// Converts an event of the client state machine. Returns `None` for events from a newer
+    /// version, and for answers, which go to their caller.
     pub fn of(event: ClientEvent, client: &Client) -> Option<Self> {
         let me = client.account().unwrap_or_default();
         Some(match event {
@@ -223,7 +224,7 @@ impl Event {
             ClientEvent::Unreachable { addr, why } => Self::Unreachable { addr, why },
             ClientEvent::Held { server, why } => Self::Held { server, why },
             ClientEvent::Line { line, late } => {
-                // What puts somebody out of a room is told when the room is closed already.
+                // The event that removes the user from a room arrives after the room is closed.
                 let room = client.known_room_name(line.event.room);
                 match Message::of(&line, late, room, me) {
                     Some(message) => Self::Message(message),

@@ -1,9 +1,10 @@
-//! Bugs put in on purpose, to see whether the checks find them.
+//! Deliberately injected bugs, used to verify that the tests and the simulator detect them.
 //!
-//! They exist only in a build with `--cfg chatty_bugs`, where one is chosen by name at run time;
-//! otherwise `bug!` is `false` and nothing of this is left. `scripts/bugs` tries all of them.
+//! They exist only in builds with `--cfg chatty_bugs`, where one is selected by name at run time.
+//! In other builds `bug!` is `false` and the code is compiled out. `scripts/bugs` tries all of
+//! them.
 
-/// Whether a bug is on.
+/// Whether the named bug is enabled.
 macro_rules! bug {
     ($name:ident) => {{
         #[cfg(chatty_bugs)]
@@ -24,14 +25,14 @@ mod chosen {
 
     macro_rules! bugs {
         ($($(#[doc = $doc:literal])+ $name:ident = $text:literal,)+) => {
-            /// A bug.
+            /// An injectable bug.
             #[derive(Clone, Copy, Debug, PartialEq, Eq)]
             pub enum Bug {
                 $($(#[doc = $doc])+ $name,)+
             }
 
             impl Bug {
-                /// All, by name.
+                /// All bugs with their names.
                 pub const ALL: &[(&'static str, Self)] = &[$(($text, Self::$name)),+];
             }
         };
@@ -42,111 +43,116 @@ mod chosen {
         SymmetricPrune = "symmetric-prune",
         /// `Have` is sent for what is not on the disk yet.
         HaveBeforeFsync = "have-before-fsync",
-        /// A server keeps its origin when it starts again.
+        /// A server reuses its origin after a restart.
         OneOrigin = "one-origin",
-        /// After two unanswered `Want`s nothing is asked for any more.
+        /// Repair stops after two unanswered `Want`s.
         TwoWants = "two-wants",
         /// A feed that is gone is not replaced.
         LostFeed = "lost-feed",
-        /// A register's loser is erased before its winner is replicated.
+        /// A superseded register write is erased before the winning write is replicated.
         LoserVoidedEarly = "loser-voided-early",
-        /// The floor is tested on the stamp of an event instead of its message's id.
+        /// The retention cutoff is compared with the event's timestamp instead of its message id.
         FloorOnStamp = "floor-on-stamp",
-        /// Stamps of others are not followed.
+        /// The clock ignores the timestamps of other servers.
         ClockNotMerged = "clock-not-merged",
-        /// A server starts from its wall clock, whatever time its disk has saved.
+        /// A server starts from its wall clock and ignores the time saved on its disk.
         TimeForgotten = "time-forgotten",
-        /// If a message has several events, the one that came first is its line, and not the one with the smallest key.
+        /// If a message has several events, the first to arrive is shown instead of the one with
+        /// the smallest key.
         AliasByArrival = "alias-by-arrival",
-        /// A cursor is taken for one place: all that sorts below its newest line counts as seen.
+        /// A cursor is treated as a single position: everything that sorts before its newest entry
+        /// counts as seen.
         CursorAsPosition = "cursor-as-position",
         /// The index of message ids is written after the event.
         LateIndex = "late-index",
-        /// A dropped queue is told to nobody.
+        /// A client is not notified when its queue is dropped.
         SilentDrop = "silent-drop",
-        /// Whoever is put out of a room goes on hearing it.
+        /// A kicked user keeps receiving the room's messages.
         KickedHears = "kicked-hears",
         /// Only the hash is kept of an event of an unknown kind.
         UnknownErased = "unknown-erased",
-        /// Nothing is done about two contents under one name.
+        /// Forks (two different events with one id) are ignored.
         ForkIgnored = "fork-ignored",
-        /// If two machines go on with one run, it still takes writes.
+        /// A run keeps accepting writes when two hosts continue it.
         TwinWrites = "twin-writes",
-        /// A disk that is accused counts for nothing, even if only a copy of it held less.
+        /// A disk accused of losing data never counts again, even if only a copy of it held less.
         AccusedForGood = "accused-for-good",
-        /// No clock is outside the time of its certificate.
+        /// The clock is not checked against the certificate's validity period.
         CertificateIgnored = "certificate-ignored",
         /// A scrub compares neither chains nor sums.
         BlindScrub = "blind-scrub",
-        /// The first link that pushes a log stays its feed, however much better a later one is.
+        /// The first link that pushes a log stays its feed, even if a later one is much better.
         FirstFeedKept = "first-feed-kept",
         /// A server that is asked to push a log again answers, and does not push it.
         UnmarkedGraft = "unmarked-graft",
-        /// Every server is taken to know changes of features.
+        /// Every server is assumed to support feature changes.
         ChangesUnguarded = "changes-unguarded",
-        /// Whoever has nothing to do with a room may do there what its ops do.
+        /// Users outside a room have its moderators' permissions.
         AccessUnasked = "access-unasked",
-        /// Somebody who may only read can write.
+        /// A read-only user can post.
         QuietWrites = "quiet-writes",
-        /// Somebody who joins at another server while he is banned is in the room.
+        /// A user who joins at another server while being banned ends up in the room.
         BanLosesToJoin = "ban-loses-to-join",
-        /// Whoever has a room open keeps it when he is banned or the room is closed.
+        /// A user keeps a room open after they are banned or the room becomes private.
         StrangersStay = "strangers-stay",
-        /// Lines of closed rooms do not name who was put out.
+        /// Messages in private rooms do not depend on earlier kicks and bans.
         AccessUnnamed = "access-unnamed",
-        /// Lines of closed rooms do not name who was suspended.
+        /// Messages in private rooms do not depend on earlier suspensions.
         SuspensionUnnamed = "suspension-unnamed",
         /// Private messages do not depend on revoked devices and changed passwords.
         RevocationUnnamed = "revocation-unnamed",
-        /// A line is shown before it is known who was put out.
+        /// A message is delivered before the removals that it depends on are known.
         WithheldShown = "withheld-shown",
-        /// Pages have lines that are not to be shown yet.
+        /// History pages include messages that must still be withheld.
         WithheldRead = "withheld-read",
-        /// A ban that comes in one write with a line, but behind it, does not count for that line.
+        /// A ban that follows a message in the same write does not apply to that message.
         BanTakenInLate = "ban-taken-in-late",
-        /// Each server judges again what another one let an op do.
+        /// Each server authorizes again a moderator action that another server already allowed.
         JudgedAgain = "judged-again",
-        /// The owner of the cluster appoints ops in rooms that still have some.
+        /// The cluster's owner can appoint moderators in rooms that still have some.
         OwnerMeddles = "owner-meddles",
-        /// A name that somebody has is given once more.
+        /// A name that is in use is granted again.
         ClaimedTwice = "claimed-twice",
-        /// A name is given before the other servers have answered.
+        /// A name is granted before the other servers have answered.
         SettledAtOnce = "settled-at-once",
-        /// A name goes to whoever asked for it first, also if another one has registered it.
+        /// A name goes to the user who requested it first, even if another user has registered it.
         RegisteredIsAsked = "registered-is-asked",
-        /// If two people took a name on two sides of a cut, the later one keeps it.
+        /// If two users took a name on different sides of a partition, the later one keeps it.
         LaterKeeps = "later-keeps",
-        /// Whoever loses a name that he was given for now is not told.
+        /// A user who loses a provisionally granted name is not notified.
         LoserUntold = "loser-untold",
-        /// A token is taken whatever became of its password and its device.
+        /// A token stays valid after its password is changed or its device is revoked.
         TokenForEver = "token-for-ever",
-        /// A device that was taken back gets in as before.
+        /// A revoked device can still attach.
         DeviceStays = "device-stays",
-        /// A lost device gets in again once somebody logs in under its name where it is not known to be lost.
+        /// A revoked device works again after a login under its name at a server that does not know
+        /// of the revocation.
         TakenBackForNow = "taken-back-for-now",
         /// A password reset link works again after it was used.
         ResetLinkReused = "reset-link-reused",
         /// A server accepts a password reset link without hearing from a majority.
         ResetWithoutQuorum = "reset-without-quorum",
-        /// A view finds its own lines by what they say.
+        /// A view recognizes its own messages by their text.
         OwnByText = "own-by-text",
-        /// A text that is half typed follows its person to the next conversation.
+        /// A draft follows the user to the next conversation.
         DraftFollows = "draft-follows",
-        /// What was said to a room that is deleted is taken for the next one of its name.
+        /// Messages sent to a deleted room are accepted for the next room with that name.
         DeadNameReturns = "dead-name-returns",
-        /// A line reaches the room that has the name now, whichever had it when the line was written.
+        /// A message goes to the room that has the name now, not the one that had it when the
+        /// message was written.
         NameTakesLines = "name-takes-lines",
         /// Anyone can take a former name of a private room.
         PrivateNameFree = "private-name-free",
         /// A name of a private room silently leads its members to another room that got the name.
         PrivateNameMisleads = "private-name-misleads",
-        /// A private group is the room of its name, whoever is in that elsewhere.
+        /// A private group is identified by its name, so unrelated groups created elsewhere merge
+        /// with it.
         GroupsMeet = "groups-meet",
-        /// A private group is an open room until its door has arrived.
+        /// A private group is public until its join policy arrives.
         GroupsBeginOpen = "groups-begin-open",
-        /// A room is deleted though a server is away.
+        /// A room is deleted although a server is unreachable.
         DeletedAlone = "deleted-alone",
-        /// An invitation lets in as many as come.
+        /// An invitation ignores its use limit.
         InvitationsUncounted = "invitations-uncounted",
         /// Uses of an invitation count only at the server where it was used.
         UsesCountedApart = "uses-counted-apart",
@@ -154,11 +160,11 @@ mod chosen {
         RevocationIgnored = "revocation-ignored",
         /// An invitation works again when its creator regains the permission to invite.
         EndedLinksRevive = "ended-links-revive",
-        /// Whoever is suspended stays, and comes again.
+        /// A suspended user stays attached and can attach again.
         SuspendedStays = "suspended-stays",
-        /// A change that was made is made once more when it is asked for again.
+        /// A retried change is applied a second time.
         MadeTwice = "made-twice",
-        /// A change that was asked for before undoes what somebody else did since.
+        /// A delayed change undoes what another user has done since.
         LateUndoes = "late-undoes",
     }
 

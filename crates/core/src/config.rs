@@ -1,4 +1,4 @@
-//! Every parameter and every bound, with its unit, its default and where the default comes from.
+//! All server parameters and limits, with their units, defaults and rationale.
 
 use std::time::Duration;
 
@@ -18,11 +18,11 @@ pub enum Feeds {
 }
 
 impl Feeds {
-    /// One spare: with three servers that is never pruning at all, with more it hides a stuck feed
-    /// for N-1 extra sends.
+    /// One spare feed. With three servers this never prunes. With more, it masks a stuck feed at
+    /// the cost of N-1 extra sends.
     pub const DEFAULT: Self = Self::Some(std::num::NonZeroU8::MIN.saturating_add(1));
 
-    /// The bound as a number.
+    /// The limit as a number.
     pub fn max(self) -> usize {
         match self {
             Self::All => usize::MAX,
@@ -31,97 +31,98 @@ impl Feeds {
     }
 }
 
-/// What a server may take for granted about the others and the links to them.
+/// A server's assumptions about its peers and links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Mesh {
-    /// Who pushes what before anybody has asked for anything.
+    /// Who pushes each log initially.
     pub start: Start,
-    /// What links do to frames.
+    /// Whether links can lose frames.
     pub links: Links,
 }
 
-/// Who pushes a log to whom before anybody has asked for anything.
+/// Who pushes a log to whom before any pruning or grafting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub enum Start {
-    /// Everybody to everybody; receivers prune what is too much. Needs to know nothing, and costs
-    /// up to two floods for each log.
+    /// Every server pushes to every other, and receivers prune the surplus. Needs no knowledge of
+    /// the topology, and costs up to two floods per log.
     #[default]
     Flooded,
-    /// The log's own server, and as many spares as there are feeds beyond one, drawn from the
-    /// order of the configuration: all servers of it are meant to be linked to each other. Where a
-    /// link is missing, `Have` and `Want` find it out and ask another server to push.
+    /// The log's own server pushes, plus one spare for each additional feed, chosen by
+    /// configuration order. Assumes a full mesh. Where a link is missing, `Have` and `Want` detect
+    /// it and ask another server to push.
     Pruned,
 }
 
-/// What links do to frames.
+/// The delivery guarantee of links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub enum Links {
-    /// A frame arrives, in order, or the link goes down: QUIC.
+    /// Frames arrive in order or the link goes down, as with QUIC.
     #[default]
     Sound,
-    /// Frames are lost without a word, and no link ever goes down: bare datagrams. Every frame is
-    /// accompanied by a `Have` of all that is held; alone it goes after [`Timing::have_tick`], if it
-    /// is news, at once to whoever lacks what was said [`Timing::want_retry_min`] ago, and every
-    /// [`Timing::ping_period`] to whoever has not shown for [`Timing::suspect_after`] to have it.
-    /// Only with the feature `models`: no released program has such links.
+    /// Frames are lost silently and links never go down, as with bare datagrams. Every frame is
+    /// accompanied by a `Have` for everything held. A standalone `Have` is sent after
+    /// [`Timing::have_tick`] if it has news, immediately to a peer that lacks what was announced
+    /// [`Timing::want_retry_min`] ago, and every [`Timing::ping_period`] to a peer that has not
+    /// confirmed it for [`Timing::suspect_after`]. Only available with the `models` feature. No
+    /// released program has such links.
     #[cfg(any(test, feature = "models"))]
     Lossy,
 }
 
-/// Who this server is: fixed for one run.
+/// This server's identity, fixed for one run.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Me {
     /// The cluster.
     pub cluster: ClusterId,
-    /// The slot of the configuration.
+    /// The server's name in the configuration.
     pub slot: Slot,
-    /// Which certificate of the slot.
+    /// The generation of the certificate for that name.
     pub generation: Generation,
-    /// The disk.
+    /// The id of its disk.
     pub server: ServerId,
-    /// This run: new at every process start, and on the disk before the first `Hello`.
+    /// This run's id. It is new at every process start and is persisted before the first `Hello`.
     pub origin: Origin,
-    /// The run before on this disk and how much of its log the disk holds.
+    /// The previous run on this disk, and how much of its log the disk holds.
     pub prev: Option<(Origin, u64)>,
     /// host:port.
     pub addr: String,
 }
 
-/// What does not change while a server runs.
+/// Settings that are fixed while a server runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Config {
     /// This server.
     pub me: Me,
-    /// All servers of the configuration, this one included: for questions about them see [`Members`].
+    /// All configured servers, including this one. Query them through [`Members`].
     pub servers: Vec<ServerAddr>,
     /// The cluster's key for session tokens.
     pub token_key: TokenKey,
     /// How many links push each log to this server.
     pub feeds: Feeds,
-    /// What may be taken for granted about the others.
+    /// Assumptions about peers and links.
     pub mesh: Mesh,
-    /// Times.
+    /// Timeouts and intervals.
     pub timing: Timing,
-    /// Bounds.
+    /// Resource limits.
     pub limits: Limits,
     /// How long rooms without a policy of their own keep their messages.
     pub retention: Retention,
 }
 
 impl Config {
-    /// Who the servers are when a run begins.
+    /// The cluster membership at the start of a run.
     pub fn members(&self) -> Members {
         Members { me: self.me.slot.clone(), all: self.servers.clone() }
     }
 
-    /// What all servers are to have configured alike.
+    /// The settings that must be equal on all servers.
     pub fn common(&self) -> Common {
         Common { voters: self.members().voters().cloned().collect(), retention: self.retention }
     }
 }
 
-/// Who the servers are. A running server asks this and not its [`Config`]: so the list stands in one
-/// place, should it change while it runs.
+/// The cluster membership. A running server consults this instead of its [`Config`], so that the
+/// list is in one place should it change at run time.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Members {
     /// This server.
@@ -131,7 +132,7 @@ pub struct Members {
 }
 
 impl Members {
-    /// How many stand before this one in the list.
+    /// This server's index in the list.
     pub fn place(&self) -> usize {
         self.all.iter().position(|server| server.name == self.me).unwrap_or(0)
     }
@@ -141,7 +142,7 @@ impl Members {
         self.all.iter().filter(move |server| server.name != self.me)
     }
 
-    /// Those whose disks and clocks count: the first [`VOTERS_MAX`].
+    /// The servers whose disks and clocks count towards a quorum: the first [`VOTERS_MAX`].
     pub fn voters(&self) -> impl Iterator<Item = &Slot> {
         self.all.iter().take(VOTERS_MAX).map(|server| &server.name)
     }
@@ -152,29 +153,30 @@ impl Members {
     }
 }
 
-/// Servers beyond these replicate without a vote.
+/// The maximum number of voters. Further servers replicate without a vote.
 pub const VOTERS_MAX: usize = 7;
 
-/// Times. All are measured by the steady clock, but for the skew.
+/// Timeouts and intervals. All except the skew are measured by the monotonic clock.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Timing {
-    /// How long an announcement of what is on disk (`Have`) waits for more, or for another frame in the
-    /// second half of that time. 100 ms: with 50 servers, each sends 490 of these frames a second.
+    /// How long a `Have` announcement is delayed for batching. In the second half of that time it
+    /// is piggybacked on any other frame. With the default of 100 ms and 50 servers, each sends 490
+    /// of these frames a second.
     pub have_tick: Duration,
-    /// The same for the server whose log it is: its clients wait for that, so it is told at once. The others
-    /// are in no hurry.
+    /// The same delay towards the log's own server. Its clients wait for the acknowledgement, so by
+    /// default it is sent immediately.
     pub ack_tick: Duration,
-    /// When to ask for an event that was announced and not pushed. 50 ms on a LAN; on a WAN twice the 99th
-    /// percentile of the round trip. Asking at once would bring duplicates whenever frames are a little late
-    /// (Riak's trees).
+    /// How long to wait before requesting an event that was announced but not pushed: 50 ms on a
+    /// LAN, and twice the 99th percentile of the round trip on a WAN. Requesting at once would
+    /// cause duplicates whenever frames are slightly late (as in Riak's trees).
     pub ihave_timeout: Duration,
-    /// When to ask for the events missing before one that was pushed. 20 ms on a LAN.
+    /// How long to wait before requesting the events missing before a pushed one: 20 ms on a LAN.
     pub gap_delay: Duration,
-    /// When to ask another link if no answer came. The wait doubles, with some jitter…
+    /// How long to wait for a response before asking another link. The wait doubles, with jitter.
     pub want_retry_min: Duration,
-    /// … up to this, for ever while a live link has the events.
+    /// The upper limit of that wait. Retries continue as long as a live link has the events.
     pub want_retry_max: Duration,
-    /// How often to ask a random link whether it holds the same.
+    /// How often to compare digests with a random link.
     pub digest_period: Duration,
     /// How often to ping every link.
     pub ping_period: Duration,
@@ -182,32 +184,34 @@ pub struct Timing {
     pub suspect_after: Duration,
     /// How long a link may be silent before it is closed.
     pub down_after: Duration,
-    /// Time to answer a ping when the kernel says that the other server is dead.
+    /// The ping timeout after the kernel reports that the peer is dead.
     pub probe_timeout: Duration,
-    /// How long people still show as present after their connection was lost.
+    /// How long users still appear online after their connection is lost.
     pub grace: Duration,
-    /// Clocks further apart than this many milliseconds are not followed. A server half as far from the
-    /// median takes no writes.
+    /// The maximum clock skew that is followed, in milliseconds. A server half this far from the
+    /// median rejects writes.
     pub max_skew_ms: u64,
-    /// When a message that is not replicated yet is answered as stored.
+    /// How long to wait for replication before acknowledging a message as merely stored.
     pub ack_timeout: Duration,
     /// How long an attach waits for what the client has seen at another server.
     pub attach_wait: Duration,
-    /// A needless feed is told to stop at its second duplicate within this time…
+    /// A surplus feed is pruned at its second duplicate within this time.
     pub prune_window: Duration,
-    /// … and each link at most once in this time for each log.
+    /// The minimum interval between prunes of one link for one log.
     pub prune_period: Duration,
     /// A session gets a newer token at most this often.
     pub token_period: Duration,
-    /// How often to look for messages that rooms do not keep any longer.
+    /// How often to look for expired messages.
     pub floor_period: Duration,
-    /// How long people may go on reading in a room before that is written for good. Until then all servers know it,
-    /// and forget it only if they die at once: half an hour, so that a power cut makes little new again. If 200 people
-    /// read 20 rooms for an hour a day, it is written up to 3 million times a year, and some 60 bytes stay of each: 175
-    /// MB on every disk. Of ten hours a day it is ten times that.
+    /// How long read markers stay in memory before they are persisted. Until then all servers know
+    /// them, and they are lost only if all servers die at once. The default is half an hour, so
+    /// that a power cut marks little as unread again. If 200 users read 20 rooms for an hour a day,
+    /// that is up to 3 million writes a year, each leaving about 60 bytes: 175 MB on every disk.
+    /// Ten hours a day cost ten times as much.
     pub marks_wait: Duration,
-    /// How long a client is left where it attached before it may be asked to move to a server with fewer
-    /// clients; zero: nobody is asked. Two minutes: who has to move for other reasons is not moved twice.
+    /// How long after attaching a client may be asked to move to a less loaded server. Zero
+    /// disables rebalancing. The default is two minutes, so that a client that just had to move is
+    /// not moved again.
     pub settled: Duration,
 }
 
@@ -240,82 +244,91 @@ impl Default for Timing {
     }
 }
 
-/// Bounds, and what happens at each.
+/// Resource limits, and what happens when each is reached.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Limits {
-    /// The most events of a log that wait for earlier ones. Beyond that, new ones are dropped and asked for later.
+    /// The maximum number of out-of-order events buffered per log. Beyond that, new ones are
+    /// dropped and requested later.
     pub buffer_events: usize,
     /// The same in bytes.
     pub buffer_bytes: usize,
     /// The same for all logs together.
     pub buffers_bytes: usize,
-    /// Newest events of each log kept in memory, for servers that ask. Older ones are read from the disk.
+    /// How many of each log's newest events are cached for peers. Older ones are read from disk.
     pub tail_events: usize,
-    /// The most bytes of these, of all logs together. Beyond that, the log that was silent for longest leaves memory
-    /// first.
+    /// The maximum size of these caches for all logs together, in bytes. Beyond that, the log that
+    /// has been idle longest is evicted first.
     pub tails_bytes: usize,
-    /// The most bytes of live frames that wait for one link. Beyond that, all of them are dropped, and the other server
-    /// asks for what it missed.
+    /// The maximum bytes of live frames queued for one link. Beyond that, the queue is dropped and
+    /// the peer requests what it missed.
     pub live_queue_bytes: usize,
-    /// The most bytes that wait for one client. Beyond that, lines are dropped, and it reads the room again.
+    /// The maximum bytes queued for one client. Beyond that, entries are dropped and the client
+    /// refetches the room.
     pub session_queue_bytes: usize,
-    /// The most requests of a client that wait behind one that reads the disk. Beyond that, they are refused as busy.
+    /// The maximum number of a client's requests queued behind a disk read. Beyond that, they are
+    /// rejected as busy.
     pub session_requests: usize,
-    /// The most bytes of these. A request that is longer than its kind allows is refused as wrong before it waits.
+    /// The maximum size of these requests in bytes. A request that is too long for its kind is
+    /// rejected as invalid before it is queued.
     pub session_request_bytes: usize,
-    /// The same for all clients together. Beyond that, each has one request waiting, and more are refused as busy.
+    /// The same for all clients together. Beyond that, each client may queue one request, and more
+    /// are rejected as busy.
     pub requests_bytes: usize,
-    /// The most bytes of answers that clients have not taken, of all clients together. Beyond that, whoever took
-    /// nothing for longest is cut off.
+    /// The maximum bytes of unread responses for all clients together. Beyond that, the client that
+    /// has been stalled longest is disconnected.
     pub answers_bytes: usize,
-    /// The most bytes of lines shown after the oldest one that a client has not taken; each line counts once. Beyond
-    /// that, this client is cut off.
+    /// The maximum bytes of entries delivered since the oldest one that a client has not read,
+    /// counting each entry once. Beyond that, this client is disconnected.
     pub lines_bytes: usize,
-    /// The most bytes of events that are not on the disk yet. Beyond that, sends are refused as busy, and events from
-    /// other servers are dropped and asked for later.
+    /// The maximum bytes of events not yet on disk. Beyond that, sends are rejected as busy, and
+    /// events from peers are dropped and requested later.
     pub unsaved_bytes: usize,
-    /// The most bytes sent in answer to one `Want`.
+    /// The maximum bytes sent in response to one `Want`.
     pub range_window_bytes: usize,
-    /// Newest lines kept in memory, for clients that come back.
+    /// How many recent entries are cached for reconnecting clients.
     pub recent_lines: usize,
-    /// A client that missed more events than this, or more bytes than fit its queue, reads its rooms again.
+    /// A client that missed more events than this, or more bytes than fit in its queue, refetches
+    /// its rooms.
     pub since_scan: usize,
-    /// Newest message ids kept in memory, to tell repeated messages. Older ones are looked up on the disk.
+    /// How many recent message ids are cached to detect duplicates. Older ones are looked up on
+    /// disk.
     pub recent_mids: usize,
     /// A server that lacks more events than this attaches no clients.
     pub attach_lag: usize,
-    /// Messages a second from one account through one server, and as many at once. Other requests count for more than
-    /// one message, by what they cost the servers. Beyond that, they are refused as busy, with the time to wait.
+    /// The rate and burst limit, in messages per second, for one account on one server. Other
+    /// requests are weighted by their cost. Beyond that, requests are rejected as busy, with a
+    /// retry delay.
     pub session_rate: u32,
-    /// Accounts made a second for clients that come without one…
+    /// How many guest accounts may be created per second.
     pub guest_rate: u32,
-    /// … and the most that are made at once. Beyond that, such clients are refused as busy.
+    /// The burst limit for guest accounts. Beyond that, clients without an account are rejected as
+    /// busy.
     pub guest_burst: u32,
-    /// The most accounts. Beyond that, clients without one are refused. Each takes some 300 bytes of memory on every
-    /// server, for ever.
+    /// The maximum number of accounts. Beyond that, clients without one are rejected. Each
+    /// permanently takes about 300 bytes of memory on every server.
     pub accounts: usize,
-    /// The most rooms. Beyond that, none can be made. Each takes some 500 bytes of memory on every server, up to 2 KiB
-    /// with its topic.
+    /// The maximum number of rooms. Each takes about 500 bytes of memory on every server, or up to
+    /// 2 KiB with its topic.
     pub rooms: usize,
-    /// The most rooms that one account may found.
+    /// The maximum number of rooms that one account may create.
     pub rooms_founded: usize,
-    /// The most conversations of two people. Beyond that, none can be begun. Each takes some 500 bytes of memory on
-    /// every server, for ever.
+    /// The maximum number of direct conversations. Each permanently takes about 500 bytes of memory
+    /// on every server.
     pub conversations: usize,
-    /// The most that one account may begin on one server before that starts again: what is kept of a conversation does
-    /// not tell who began it.
+    /// The maximum number of direct conversations that one account may start during one run of a
+    /// server. The stored data does not record who started a conversation.
     pub conversations_each: usize,
-    /// Entries of lists (rooms, who, status) gone through a second for all clients together, and as many at once.
-    /// Beyond that, lists are refused as busy.
+    /// The rate and burst limit, in entries per second, for lists (rooms, who, status) of all
+    /// clients together. Beyond that, list requests are rejected as busy.
     pub list_rate: u32,
-    /// Messages a second into one room on one server, and as many at once.
+    /// The rate and burst limit, in messages per second, for one room on one server.
     pub room_rate: u32,
-    /// The most clients attached. Beyond that, they are refused as busy.
+    /// The maximum number of attached clients. Beyond that, they are rejected as busy.
     pub sessions: usize,
-    /// The most waiting direct messages that a client is told when it attaches, from each person. All together they fit
-    /// its queue; if there are more, it is told so.
+    /// The maximum number of unread direct messages per sender that are delivered at attach.
+    /// Together they must fit in the client's queue. The client is notified if there are more.
     pub waiting_lines: usize,
-    /// The most places of timelines looked at for those, in all conversations together.
+    /// The maximum number of timeline entries scanned for those messages, across all conversations.
     pub waiting_scan: usize,
 }
 
@@ -378,7 +391,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_knows_its_place_in_the_list() {
+    fn server_knows_its_index() {
         assert_eq!([1, 2, 5].map(|n| config(n, 5).members().place()), [0, 1, 4]);
     }
 

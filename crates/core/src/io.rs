@@ -1,4 +1,4 @@
-//! The one door in and the one queue out of a [`Replica`](crate::replica::Replica).
+//! The inputs and outputs of a [`Replica`](crate::replica::Replica).
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -14,94 +14,95 @@ use crate::wire::session::{Item, Request};
 
 pub use crate::types::standing::Standing;
 
-/// Another server, as its certificate and its `Hello` name it.
+/// Another server, as identified by its certificate and its `Hello`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Peer {
-    /// Its slot of the configuration.
+    /// Its name in the configuration.
     pub slot: Slot,
-    /// Which certificate of the slot.
+    /// The generation of its certificate.
     pub generation: Generation,
     /// Its disk.
     pub server: ServerId,
     /// Its run.
     pub origin: Origin,
-    /// How much its disk can be trusted.
+    /// The health of its disk.
     pub standing: Standing,
     /// The minor version that it speaks: its release's [`SERVER_MINOR`](crate::wire::frame::SERVER_MINOR).
     pub minor: u16,
 }
 
-/// By which door a client came.
+/// How a client connected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Came {
-    /// Whether people without an account may come in there.
+    /// Whether the listener admits users without an account.
     pub guests: Guests,
-    /// From where, if that is known: never the address of a proxy.
+    /// The client's address, if known. Never the address of a proxy.
     pub from: Option<IpAddr>,
 }
 
-/// Whether a door takes people who have no account.
+/// Whether a listener admits users without an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub enum Guests {
-    /// It does.
+    /// Guests are admitted.
     #[default]
     Welcome,
-    /// Only with an invitation.
+    /// Guests need an invitation.
     Refused,
 }
 
-/// What has happened outside.
+/// An external event that the driver reports to the replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// A connection to another server is up, both ends authenticated. At most one a server: the
-    /// driver says `LinkDown` of the old one first.
+    /// A mutually authenticated link to another server is up. There is at most one per server, so
+    /// the driver first reports `LinkDown` for the old one.
     LinkUp(LinkId, Peer),
-    /// It is down; frames in flight may be lost.
+    /// A link is down. Frames in flight may be lost.
     LinkDown(LinkId),
-    /// A frame came: decoded, not yet trusted.
+    /// A frame arrived. It is decoded but not validated.
     Frame(LinkId, Frame),
-    /// The kernel says that nothing listens there any more. Anybody could have forged that.
+    /// The kernel reports that nothing listens at the peer's address any more. The report could be
+    /// forged.
     Hint(LinkId),
-    /// This many bytes (as [`Output::Send`] counted them) of a class left for the network.
+    /// This many bytes of a class (as counted by [`Output::Send`]) were written to the network.
     Wrote(LinkId, Class, usize),
     /// A client connected; its first request must be an attach.
     SessionUp(SessionId),
-    /// By which door it came: told right behind `SessionUp`. Where that is not told guests are welcome.
+    /// How the client connected. Reported right after `SessionUp`. Without it, guests are admitted.
     Came(SessionId, Came),
-    /// A client asks.
+    /// A request from a client.
     Request(SessionId, Request),
     /// A client's connection is gone.
     SessionDown(SessionId),
-    /// This many bytes (as [`Output::Deliver`] counted them) left for the client.
+    /// This many bytes (as counted by [`Output::Deliver`]) were written to the client.
     Drained(SessionId, usize),
-    /// The batch is fsynced; what it did.
+    /// The batch is fsynced. Carries its results.
     Persisted(PersistToken, Committed),
-    /// The batch could not be written: nothing of it is on the disk, and it is tried again when
-    /// the store says so with another `Persisted` for the same token.
+    /// The batch could not be written, and none of it is on disk. The store retries and reports
+    /// `Persisted` with the same token when it succeeds.
     PersistFailed(PersistToken, String),
-    /// The disk has no room any more for what clients write, and why; or it has again.
+    /// The disk is too full for client writes (with the reason), or has space again.
     Room(Result<(), String>),
-    /// Events that a damaged disk had and no server has now.
+    /// Events recovered from a damaged disk that no server has now.
     Anew(Vec<Arc<Event>>),
     /// The answer to a read.
     ReadDone(ReadToken, Rows),
-    /// What became of work with a password.
+    /// The result of a password operation.
     PasswordDone(ReadToken, PasswordDone),
-    /// The operator wants the server empty before it stops: send the clients elsewhere and take no
-    /// more. [`crate::replica::Replica::drain`] tells how far that is.
+    /// The operator wants to drain the server before it stops: move the clients elsewhere and
+    /// accept no more. [`crate::replica::Replica::drain`] reports the progress.
     Drain,
-    /// A drain was given up: take clients again.
+    /// A drain was cancelled: accept clients again.
     Resume,
-    /// From when until when the server's certificate is good, unix milliseconds: its end is told in
-    /// the status, and a server that is alone holds its clock to it.
+    /// The validity period of the server's certificate, in Unix milliseconds. The status reports
+    /// its expiry, and a server without peers checks its clock against it.
     Certificate(u64, u64),
-    /// How programs reach the cluster: its `chatty://…/#…`. Links begin with this.
+    /// The cluster's `chatty://…/#…` URLs, which are the prefix of links.
     Places(Vec<String>),
     /// The address of each server's web app, as far as the configuration says, in its order. Given before the first
     /// link is up.
     WebAddresses(Vec<(Slot, Option<String>)>),
-    /// Where programs reach this server over TCP, but for its usual port and 443, which they try unasked: host:port.
-    /// Told before the first link is up.
+    /// This server's TCP addresses (host:port), except on its usual port and 443, which clients try
+    /// anyway. Given before the first link is up.
     OverTcp(Vec<String>),
     /// The operator wants the server to stop: tell the clients where to go.
     Stop,
@@ -111,91 +112,92 @@ pub enum Input {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[must_use]
 pub enum Output {
-    /// Queue a frame on these links; it counts `cost` bytes until `Wrote` says it left.
+    /// Queue a frame on these links. It counts as `cost` bytes until `Wrote` reports it.
     Send {
-        /// To whom.
+        /// The destination links.
         links: Vec<LinkId>,
-        /// On which stream.
+        /// The stream to use.
         class: Class,
-        /// What.
+        /// The frame.
         frame: Arc<Frame>,
-        /// Bytes it counts for.
+        /// Its size for flow control, in bytes.
         cost: usize,
     },
-    /// Forget frames of that class that wait for the network on this link.
+    /// Drop the queued frames of this class on this link.
     DropQueue(LinkId, Class),
-    /// Close the connection and say why.
+    /// Close the link with this reason.
     Close(LinkId, String),
-    /// Write and fsync this, then say `Persisted`. One batch is outstanding at a time.
+    /// Write and fsync this batch, then report `Persisted`. One batch is outstanding at a time.
     Persist(PersistToken, Arc<Batch>),
-    /// Read, then say `ReadDone`.
+    /// Run the query, then report `ReadDone`.
     Read(ReadToken, Query),
-    /// Do this with a password, then say `PasswordDone`. It takes long on purpose: not in the loop.
+    /// Run a password operation, then report `PasswordDone`. It is deliberately slow and must run
+    /// outside the event loop.
     Password(ReadToken, PasswordWork),
-    /// Queue an item for these sessions; it counts `cost` bytes until `Drained` says it left.
+    /// Queue an item for these sessions. It counts as `cost` bytes until `Drained` reports it.
     Deliver {
-        /// To whom.
+        /// The destination sessions.
         sessions: Vec<SessionId>,
-        /// What.
+        /// The item.
         item: Arc<Item>,
-        /// Bytes it counts for.
+        /// Its size for flow control, in bytes.
         cost: usize,
     },
     /// Deliver what is queued for the session, then close it.
     CloseSession(SessionId),
-    /// Forget what is queued for the session, and close it at once: it does not read.
+    /// Drop the session's queue and close it immediately, because the client is not reading.
     DropSession(SessionId),
-    /// The disk is damaged, told in words: stop in good order, cut the damage out, start again.
+    /// The disk is damaged, as described: shut down cleanly, remove the damage and restart.
     Damaged(String),
-    /// Something the operator should read.
+    /// A log message for the operator.
     Log(Severity, String),
 }
 
-/// What is to be done with a password. Hashes are made to be kept: slow, each with a salt of its own.
+/// A password operation. Hashes are meant for storage: slow, and individually salted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum PasswordWork {
-    /// Make the hash of a new one.
+    /// Hash a new password.
     Hash(Secret),
-    /// Find out whose it is.
+    /// Find the hash that a password matches.
     Check {
         /// The password.
         given: Secret,
-        /// Of which hash, tried in this order.
+        /// The candidate hashes, tried in this order.
         hashes: Vec<String>,
     },
-    /// Make the hash of a new one, if the present one is given with it.
+    /// Hash a new password if the current one is correct.
     Change {
-        /// The present password, as it is said.
+        /// The current password, as entered.
         given: Secret,
-        /// Its hash.
+        /// The stored hash of the current password.
         hash: String,
-        /// The new one.
+        /// The new password.
         new: Secret,
     },
 }
 
-/// What became of [`PasswordWork`].
+/// The result of [`PasswordWork`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum PasswordDone {
     /// The hash of the new password.
     Hashed(String),
-    /// It is that of the hash at this place.
+    /// The password matches the hash at this index.
     Is(usize),
-    /// It is of none of them.
+    /// The password matches no hash.
     Wrong,
-    /// Too much such work waits: nothing was done.
+    /// The queue is full, so nothing was done.
     Busy,
-    /// It cannot be done, and why.
+    /// The operation failed, for this reason.
     Failed(String),
 }
 
-/// How much an operator should care.
+/// The severity of a log message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Severity {
-    /// Good to know.
+    /// Informational.
     Info,
-    /// Look into it.
+    /// Worth investigating.
     Warn,
-    /// Act.
+    /// Requires action.
     Error,
 }

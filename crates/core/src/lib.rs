@@ -7,7 +7,7 @@
 //!
 //! In reading order, each using only those above it; [`replica`] routes between `node` and `chat`:
 
-// A browser has Unicode's tables, and a page need not bring them.
+// Browsers have the Unicode tables, so the web app need not ship them.
 #[cfg(target_arch = "wasm32")]
 extern crate chatty_unicode as unicode_normalization;
 
@@ -24,6 +24,6 @@ pub mod replica;
 #[cfg(any(test, feature = "kit"))]
 pub mod kit;
 
-// What programs are shown has had these names since the first release.
+// These public paths date from the first release.
 pub use types::{event, id, rng, time, token, vector};
 pub use wire::session;

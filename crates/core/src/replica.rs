@@ -1,10 +1,11 @@
-//! One server: the one door in, the one queue out. It routes between [`crate::node`], which keeps the logs
-//! equal on all servers, and [`crate::chat`], which knows what they mean.
+//! The server state machine. It routes inputs between [`crate::node`], which replicates the logs,
+//! and [`crate::chat`], which interprets them.
 //!
-//! The driver's contract: [`Replica::handle`] for what happened, [`Replica::handle_timeout`] when
-//! [`Replica::next_deadline`] is due, [`Replica::flush`] once after the inputs of a tick, then
-//! [`Replica::poll_output`] until it is empty. Nothing is sent, written or delivered but by an
-//! [`Output`]. The driver passes the machine's clocks; from here on [`Now`] is in cluster time.
+//! The driver calls [`Replica::handle`] for each input, [`Replica::handle_timeout`] when
+//! [`Replica::next_deadline`] is reached, [`Replica::flush`] once after the inputs of a tick, and
+//! then [`Replica::poll_output`] until it is empty. Everything that is sent, written or delivered
+//! is an [`Output`]. The driver passes the host's clocks. Past this point, [`Now`] is in cluster
+//! time.
 
 #[cfg(any(test, feature = "models"))]
 mod simulated;
@@ -30,43 +31,42 @@ use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, WORDS_MAX, Words};
 use crate::wire::session::ServerState;
 
-/// A server.
+/// The state machine of one server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica {
     pub(crate) node: Node,
     pub(crate) chat: Chat,
 }
 
-/// How far a drain is; see [`Input::Drain`].
+/// The progress of a drain. See [`Input::Drain`].
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Drain {
     /// Clients still attached.
     pub sessions: usize,
-    /// Linked servers whose disks lack events that are to be there, and how many.
+    /// Linked servers whose disks still lack required events, and how many.
     pub missing: Vec<(Slot, u64)>,
-    /// Such events that are not on a majority of the voters' disks.
+    /// How many required events are not on a majority of the voters' disks.
     pub not_replicated: u64,
-    /// Servers of the configuration that are not linked: they are waited for only as part of a
-    /// majority.
+    /// Configured servers that are not linked. They are waited for only as part of a majority.
     pub unreachable: Vec<Slot>,
 }
 
 impl Drain {
-    /// Whether nobody would miss this server now.
+    /// Whether the server can stop without affecting clients or durability.
     pub fn is_done(&self) -> bool {
         self.sessions == 0 && self.missing.is_empty() && self.not_replicated == 0
     }
 }
 
 impl Replica {
-    /// A server's new run, with what its disk holds. `seed` feeds all its randomness.
+    /// Starts a new run from the state on disk. `seed` is the only source of randomness.
     pub fn new(config: Config, loaded: &Loaded, seed: u64, now: Now) -> Self {
         let node = Node::new(config, loaded, SINCE, Rng::new(seed), now);
         let chat = Chat::new(&node.config, loaded, node.time.at(now));
         Self { node, chat }
     }
 
-    /// Takes in what happened.
+    /// Handles an input.
     pub fn handle(&mut self, now: Now, input: Input) {
         let now = self.node.tick(now);
         self.forget_cut_off(now);
@@ -87,13 +87,13 @@ impl Replica {
             Input::Drained(session, bytes) => chat.on_drained(node, session, bytes),
             Input::Persisted(token, committed) => self.on_persisted(now, token, &committed),
             Input::PersistFailed(_, why) => {
-                // Whoever wrote something here that is on no disk yet is better off elsewhere.
+                // Clients whose writes are on no disk yet should resend them elsewhere.
                 if node.persist_failed(&why) && !node.links.is_empty() {
                     chat.hand_over(node);
                 }
             }
             Input::Room(room) => {
-                // What clients write is better kept elsewhere, what other servers have goes on coming.
+                // Move clients to servers with space. Replication to this server continues.
                 if node.room(room) && !node.links.is_empty() {
                     chat.hand_over(node);
                 }
@@ -122,7 +122,7 @@ impl Replica {
         self.node.check_clock(now);
     }
 
-    /// Fires what is due.
+    /// Fires the timers that are due.
     pub fn handle_timeout(&mut self, now: Now) {
         let now = self.node.tick(now);
         for care in self.node.health.due(now) {
@@ -144,7 +144,7 @@ impl Replica {
         self.chat.handle_timeout(&mut self.node, now);
     }
 
-    /// The end of a tick: what gathered becomes frames, a write, deliveries.
+    /// Ends a tick: turns accumulated work into frames, a disk write and deliveries.
     pub fn flush(&mut self, now: Now) {
         let now = self.node.time.at(now);
         self.forget_cut_off(now);
@@ -166,7 +166,7 @@ impl Replica {
         node.flush(now);
     }
 
-    /// The next thing to do, in order.
+    /// Returns the next output for the driver.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.node.poll_output()
     }
@@ -177,11 +177,11 @@ impl Replica {
         self.node.next_deadline().into_iter().chain(chat).min()
     }
 
-    /// Whether that server may link: it is, or becomes, the holder of its slot, and its version is new
-    /// enough. Ask before its connection takes the place of another one.
+    /// Checks whether a server may link: it is or becomes the holder of its name, and its version
+    /// is new enough. Call this before its connection replaces another one.
     ///
     /// # Errors
-    /// Why not, and what its operator should do.
+    /// The reason, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         self.node.admits(peer)
     }
@@ -191,7 +191,7 @@ impl Replica {
         if node.link_up(now, link, peer) {
             chat.presence.link_up(&peer.slot, peer.origin);
             chat.servers_changed();
-            // It may have another configuration by now, and says so next.
+            // The peer's configuration may have changed. It announces its listeners next.
             chat.listeners.set(&peer.slot, Vec::new());
             for update in chat.presence.everybody() {
                 node.broadcast.send_presence(vec![link], Frame::Presence(update));
@@ -206,8 +206,8 @@ impl Replica {
         }
     }
 
-    /// The people of servers that were cut off are not heard of any more. Before anything else happens:
-    /// such a server may be back in the same tick.
+    /// Drops the presence of users on servers that were disconnected. This runs first, because such
+    /// a server may reconnect in the same tick.
     fn forget_cut_off(&mut self, now: Now) {
         for (link, peer) in self.node.take_cut_off() {
             self.forget_link(now, link, &peer);
@@ -253,7 +253,7 @@ impl Replica {
     }
 
     fn on_read_done(&mut self, now: Now, token: ReadToken, rows: Rows) {
-        // The broadcast's reads have even numbers, all others odd ones.
+        // The broadcast layer's reads have even tokens, and all others odd ones.
         if token.0.is_multiple_of(2) {
             self.node.broadcast.read_done(token, rows);
         } else {
@@ -261,7 +261,7 @@ impl Replica {
         }
     }
 
-    /// How long a link takes there and back; zero if that is not known yet.
+    /// A link's round-trip time, or zero if it is not known yet.
     pub fn round_trip(&self, link: LinkId) -> std::time::Duration {
         self.node.round_trip(link)
     }
@@ -271,7 +271,7 @@ impl Replica {
         self.node.state()
     }
 
-    /// What a drain still waits for: by the other disks' own word, never by what was sent.
+    /// What a drain still waits for, based on the peers' announcements and never on what was sent.
     pub fn drain(&self) -> Drain {
         let (node, all) = (&self.node, self.node.owed());
         let missing = |peer: &Peer| match node.broadcast.missing_on(&peer.slot, &all) {
@@ -296,12 +296,12 @@ impl Replica {
         self.node.broadcast.durable()
     }
 
-    /// The broadcast layer, to be looked at.
+    /// Read access to the broadcast layer.
     pub const fn broadcast(&self) -> &Broadcast {
         &self.node.broadcast
     }
 
-    /// Who owns the cluster: the name he goes by.
+    /// The name of the cluster's owner.
     pub fn owner(&self) -> Option<String> {
         self.chat.owner()
     }
@@ -330,7 +330,7 @@ impl Replica {
         operator_link(&mut self.chat, &mut self.node, now, nick).map_err(|(_, reason)| reason)
     }
 
-    /// Panics if a rule is broken; the simulator calls it after every step.
+    /// Panics if an invariant is violated. The simulator calls this after every step.
     pub fn assert_invariants(&self) {
         self.node.assert_invariants();
         self.chat.assert_invariants(&self.node.config.limits);

@@ -1,4 +1,4 @@
-//! The documentation says who may do what as the core does.
+//! The documented permissions match the core's.
 
 use std::fs;
 use std::path::Path;
@@ -6,8 +6,8 @@ use std::path::Path;
 use chatty_core::chat::access::tables;
 
 #[test]
-fn the_documentation_shows_who_may_do_what() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/permissions.md");
+fn documentation_matches_permissions() {
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/client.md");
     let text = fs::read_to_string(page).unwrap();
     assert!(
         text.contains(&tables()),

@@ -1,5 +1,5 @@
-//! The folders of the core use only those above them in `lib.rs`, the modules of the server use each other in no ring,
-//! and the documentation names all folders as they are.
+//! The core's modules use only those above them in `lib.rs`, the server's modules have no
+//! dependency cycles, and the documentation lists all folders correctly.
 
 mod sources;
 
@@ -9,17 +9,17 @@ use std::path::Path;
 
 use sources::sources;
 
-/// What a file compiles to in a released program: without its comments and the tests in it.
+/// A file's code in a released program, without comments and tests.
 fn code(text: &str) -> String {
     let mut parts = text.split("#[cfg(test)]\nmod tests {");
     let mut code = parts.next().unwrap_or_default().to_string();
-    // The tests end with the first brace that begins a line. There may be code behind them.
+    // The tests end at the first brace that starts a line. Code may follow them.
     parts.filter_map(|part| part.split_once("\n}")).for_each(|(_, rest)| code += rest);
     let is_code = |line: &&str| !line.trim_start().starts_with("//");
     code.lines().filter(is_code).collect::<Vec<_>>().join("\n")
 }
 
-/// Every path and every word of some code, with `/` for `::`. What stands in braces behind a path is written out.
+/// Every path and identifier in some code, with `/` for `::` and braced imports expanded.
 fn paths(code: &str) -> Vec<String> {
     let code = code.replace("::", "/");
     let is_end = |c: char| !(c.is_alphanumeric() || c == '_' || c == '/');
@@ -32,7 +32,7 @@ fn paths(code: &str) -> Vec<String> {
             continue;
         }
         let is_new_name = word == "as" || (before == "as" && !word.contains('/'));
-        // A star alone is all that stands below the braces' path.
+        // A lone star imports everything below the braces' path.
         if piece == "*" || !(word.is_empty() || is_new_name) {
             paths.push(path);
         }
@@ -46,8 +46,8 @@ fn paths(code: &str) -> Vec<String> {
     paths
 }
 
-/// What a file takes from the root of the crate, by `crate` or by as many `super` as lead there. An empty name is all
-/// of it.
+/// What a file imports from the crate root, through `crate` or enough `super`s. An empty name means
+/// everything.
 fn taken(file: &str, text: &str) -> Vec<String> {
     let depth = file.trim_end_matches(".rs").split('/').filter(|part| *part != "mod").count();
     let taken = |path: String| {
@@ -57,12 +57,12 @@ fn taken(file: &str, text: &str) -> Vec<String> {
         let at = words.iter().rposition(|word| *word == root)?;
         Some(words.get(at + 1).copied().unwrap_or_default().to_string())
     };
-    // Who may see something: no path.
+    // A visibility restriction is not an import.
     let code = code(text).replace("(crate)", "").replace("(super)", "");
     paths(&code).into_iter().filter_map(taken).collect()
 }
 
-/// How far down in `lib.rs` each folder stands. What `lib.rs` passes on from a folder stands there, too.
+/// The position of each folder in `lib.rs`. Re-exports from a folder have its position.
 fn places(lib: &str) -> BTreeMap<String, usize> {
     let folders = lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';'));
     let mut places: BTreeMap<String, usize> = folders.map(str::to_string).zip(0..).collect();
@@ -76,7 +76,8 @@ fn places(lib: &str) -> BTreeMap<String, usize> {
     places
 }
 
-/// Which module uses which others, and the files that say so. A module is a file or a folder of `src`.
+/// The dependencies between modules, with the files that cause them. A module is a file or a folder
+/// of `src`.
 type Uses = BTreeMap<String, BTreeMap<String, BTreeSet<String>>>;
 
 fn uses(sources: &[(String, String)]) -> Uses {
@@ -91,9 +92,9 @@ fn uses(sources: &[(String, String)]) -> Uses {
     uses
 }
 
-/// The steps of a ring, if there is one.
+/// The edges of a dependency cycle, if there is one.
 fn ring(mut uses: Uses) -> Vec<String> {
-    // Whoever uses nothing that is left is taken away. What stays is a ring, or stands on one.
+    // Remove modules without remaining dependencies. The rest are in a cycle or depend on one.
     loop {
         let left: BTreeSet<String> = uses.keys().cloned().collect();
         uses.retain(|_, used| {
@@ -145,9 +146,9 @@ fn every_folder_uses_only_those_above_it() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// Modules that use each other in a ring can be read, changed and tested only all at once.
+/// Modules in a cycle can only be read, changed and tested together.
 #[test]
-fn no_modules_of_the_server_use_each_other_in_a_ring() {
+fn server_modules_have_no_cycles() {
     let uses = uses(&sources("server/src").unwrap());
     assert!(uses["driver"].contains_key("inbox"), "the files are not read as they should be");
     let ring = ring(uses);
@@ -176,7 +177,7 @@ fn room_state_and_access_control_do_not_import_the_layers_above_them() {
 }
 
 #[test]
-fn a_ring_is_told_with_its_files() {
+fn cycle_is_reported_with_its_files() {
     let mut sources = [
         ("door.rs", ""),
         ("roof.rs", "use crate::{door, wall::Window};"),
@@ -189,7 +190,7 @@ fn a_ring_is_told_with_its_files() {
 }
 
 #[test]
-fn what_keeps_the_logs_equal_uses_nothing_that_clients_ask_or_are_told() {
+fn replication_does_not_depend_on_client_protocol() {
     for (file, text) in sources("core/src/node").unwrap() {
         let is_of_clients = |path: &String| path.split('/').any(|word| word == "session");
         assert!(!paths(&code(&text)).iter().any(is_of_clients), "node/{file} uses `wire/session`");
@@ -197,7 +198,7 @@ fn what_keeps_the_logs_equal_uses_nothing_that_clients_ask_or_are_told() {
 }
 
 #[test]
-fn a_path_shows_where_it_leads_however_it_is_written() {
+fn imports_are_resolved_in_every_form() {
     let cases: &[(&str, &str, &[&str])] = &[
         ("chat/rooms.rs", "use crate::client::Ask;", &["client"]),
         (
@@ -213,12 +214,12 @@ fn a_path_shows_where_it_leads_however_it_is_written() {
         ("chat/mod.rs", "fn f() { g(super::client::ask::<crate::id::Mid>) }", &["client", "id"]),
         ("chat/mod.rs", "fn f() -> u8 { 1 as crate::client::Byte }", &["client"]),
         ("chat/mod.rs", "macro_rules! m { () => { $crate::client::ask() } }", &["client"]),
-        // All of the root may hide anything.
+        // A glob import of the root may hide anything.
         ("chat/mod.rs", "use super::*;", &[""]),
         ("chat/mod.rs", "use crate::{*};", &[""]),
         ("chat/mod.rs", "use crate as all;", &[""]),
         ("chat/mod.rs", "use super::{self as all};", &["self"]),
-        // Tests may use everything, and do not hide what is behind them.
+        // Tests may use everything, and do not hide the code after them.
         ("chat/mod.rs", "#[cfg(test)]\nmod tests;\n\nuse crate::client;", &["client"]),
         (
             "chat/mod.rs",
@@ -233,7 +234,7 @@ fn a_path_shows_where_it_leads_however_it_is_written() {
 }
 
 #[test]
-fn what_the_root_passes_on_stands_where_its_folder_does() {
+fn reexports_have_their_folders_layer() {
     let lib =
         "pub mod types;\npub mod wire;\n\npub use types::{event, id};\npub use wire::session;\n";
     let places = places(lib);
@@ -242,12 +243,12 @@ fn what_the_root_passes_on_stands_where_its_folder_does() {
 }
 
 #[test]
-fn the_architecture_page_names_every_folder_and_nothing_that_is_not_there() {
+fn architecture_page_lists_exactly_the_existing_folders() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let page = fs::read_to_string(root.join("docs/architecture.md")).unwrap();
     let is_path = |word: &&str| word.contains('/') && !word.starts_with('/') && !word.contains(' ');
     for path in page.split('`').skip(1).step_by(2).filter(is_path) {
-        // Where the way of a message is told, paths begin below `crates`.
+        // In the section on a message's path, paths are relative to `crates`.
         let is_there = root.join(path).exists() || root.join("crates").join(path).exists();
         assert!(is_there, "docs/architecture.md names {path}, which is not there");
     }

@@ -1,4 +1,4 @@
-//! Numbers lie on disks and travel between versions: what has one keeps it.
+//! Numbers that are stored on disk or sent between versions never change.
 
 mod sources;
 
@@ -6,23 +6,24 @@ use chatty_core::session::CLIENT_MINOR;
 use chatty_core::wire::frame::SERVER_MINOR;
 use sources::sources;
 
-/// Where those of features are listed.
+/// The file that lists the features' numbers.
 const LISTS: &str = concat!(
     include_str!("../src/chat/features/mod.rs"),
     include_str!("../src/chat/register_kinds.rs")
 );
-/// The newest version of servers that may be in use, and which features they obey: `tests/released.sh` writes it.
+/// The newest server version that may be deployed, and the features that it enforces. Written by
+/// `tests/released.sh`.
 const RELEASED: &str = include_str!("../../../tests/released/obeys.txt");
 /// Pages that name the newest versions.
 const PROTOCOL: &str = include_str!("../../../docs/protocol.md");
 const MANUAL: &str = include_str!("../../../docs/operate.md");
 
-/// What has a number, and which.
+/// Names with their numbers.
 type Numbers = &'static [(&'static str, u128)];
-/// The same as the sources have it.
+/// The same, as parsed from the sources.
 type Listed = Vec<(String, u128)>;
 
-/// What is asked for, and has a kind of its own on the wire, too.
+/// The requests that also have their own frame kind.
 const ASKED_AT_FIRST: Numbers = &[
     ("Nick", 101),
     ("Topic", 102),
@@ -35,7 +36,7 @@ const ASKED_AT_FIRST: Numbers = &[
     ("Close", 109),
 ];
 
-/// What else is asked for.
+/// The other requests.
 const ASKED: Numbers = &[
     ("pins::Pin", 1),
     ("pins::Pins", 2),
@@ -76,7 +77,7 @@ const ASKED: Numbers = &[
     ("quiet::GetReadOnly", 43),
 ];
 
-/// What is told.
+/// The updates.
 const TOLD: Numbers = &[
     ("mine::Mine", 1),
     ("people::People", 2),
@@ -98,7 +99,7 @@ const TOLD: Numbers = &[
     ("quiet::ReadOnlyStatus", 28),
 ];
 
-/// What is kept on disks.
+/// The values stored on disk.
 const KEPT: Numbers = &[
     ("PINS", 1),
     ("SETTINGS", 2),
@@ -121,8 +122,8 @@ const KEPT: Numbers = &[
     ("RESET_RECORD", 22),
 ];
 
-/// What stands under `ROOM` of these. Servers in use would not obey another one, and nothing would keep them out: what
-/// is new gets a number in [`KEPT`].
+/// The values stored under `ROOM`. Deployed servers would not enforce a new one, and nothing would
+/// exclude them, so new values get a number in [`STORED`].
 const KEPT_OF_ROOMS: Numbers = &[
     ("rooms/rules.rs DOOR", 1),
     ("rooms/rules.rs LISTING", 2),
@@ -132,11 +133,11 @@ const KEPT_OF_ROOMS: Numbers = &[
     ("rooms/rules.rs FOUNDER", 6),
 ];
 
-/// What stands under `ACCOUNT`. The same holds here.
+/// The values stored under `ACCOUNT`. The same applies here.
 const KEPT_OF_ACCOUNTS: Numbers =
     &[("accounts.rs NAME", 1), ("accounts.rs PASSWORD", 2), ("accounts.rs USED", 3)];
 
-/// Words between servers.
+/// The ephemeral events between servers.
 const WORDS: Numbers = &[
     ("marks.rs WORD", 1),
     ("aways.rs AWAY", 2),
@@ -145,13 +146,13 @@ const WORDS: Numbers = &[
     ("listeners.rs WORD", 5),
 ];
 
-/// What to do about something new in a list.
+/// The advice for a new entry in a list.
 const GOES_LAST: &str = "what is new goes to the end of the list here, too";
-/// The same where nothing new may be.
+/// The advice for lists that must not grow.
 const CLOSED: &str = "servers in use would not obey it, and nothing would keep them out: what is \
                       new gets a number in `kept!`. (Constants of type u128 count as such \
                       numbers. If yours is none, give it another type)";
-/// The same of words.
+/// The advice for a new ephemeral event.
 const WORD: &str = "a new word goes to the end of the list here, too. (Constants of type u16 \
                     count as numbers of words. If yours is none, give it another type)";
 
@@ -167,19 +168,19 @@ fn asked(line: &str) -> Option<(String, u128)> {
     Some((name.to_string(), number.parse().ok()?))
 }
 
-/// The same of `kept!`.
+/// The same for a line of `kept!`.
 fn kept(line: &str) -> Option<(String, u128)> {
     let (name, rest) = line.split_once(" = ")?;
     Some((name.to_string(), rest.split_once(" since ")?.0.parse().ok()?))
 }
 
-/// The same of a constant of that type.
+/// The same for a constant of this type.
 fn constant(line: &str, of: &str) -> Option<(String, u128)> {
     let (name, number) = line.split_once("const ")?.1.split_once(&format!(": {of} = "))?;
     Some((name.to_string(), number.strip_suffix(';')?.parse().ok()?))
 }
 
-/// All constants of that type in `chat` that stand in no list, by their numbers.
+/// All constants of this type in `chat` that are in no list, sorted by number.
 fn constants(of: &str) -> Listed {
     let mut found = Vec::new();
     for (file, text) in sources("core/src/chat").unwrap_or_default() {
@@ -192,9 +193,9 @@ fn constants(of: &str) -> Listed {
 }
 
 #[test]
-fn what_has_a_number_keeps_it_and_no_number_is_used_again() {
+fn numbers_are_stable_and_never_reused() {
     let asked_at_first = |line: &str| asked(line.split_once(" or ")?.1);
-    // What is kept has numbers of this type for its parts; words have the other.
+    // Parts of stored values use this number type. Ephemeral events use the other.
     let (of_accounts, of_rooms): (Vec<_>, Vec<_>) =
         constants("u128").into_iter().partition(|(name, _)| name.starts_with("accounts.rs "));
     let all: [(Listed, Numbers, &str); 7] = [
@@ -214,7 +215,7 @@ fn what_has_a_number_keeps_it_and_no_number_is_used_again() {
 }
 
 #[test]
-fn a_feature_that_servers_in_use_lack_waits_for_a_newer_version() {
+fn unreleased_feature_requires_newer_version() {
     let (version, obeyed) = RELEASED.split_once('\n').unwrap();
     let version: u16 = version.strip_prefix("SERVER_MINOR = ").unwrap().parse().unwrap();
     let kept = lines("\nkept! {").filter_map(|line| line.strip_suffix(','));

@@ -1,4 +1,4 @@
-//! The documentation names every reason for which something is refused.
+//! The documentation lists every rejection reason.
 
 use std::fs;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use chatty_core::session::Why;
 
 #[test]
-fn the_documentation_lists_why_something_is_refused() {
+fn documentation_lists_rejection_reasons() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/scripts.md");
     let (text, table) = (fs::read_to_string(page).unwrap(), Why::table());
     assert!(text.contains(&table), "docs/scripts.md is to have these lines:\n\n{table}");

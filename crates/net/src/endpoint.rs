@@ -1,13 +1,13 @@
-//! One UDP socket that accepts and dials, for servers and clients. Addresses of the family that it is not
-//! bound to, IPv4 or IPv6, are dialled from a second one.
+//! A QUIC endpoint on one UDP socket that accepts and dials, for servers and clients. Addresses of
+//! the other family (IPv4 or IPv6) are dialled from a second socket.
 //!
-//! What comes out of [`Endpoint::accept`] has proved what it claims: a peer showed a certificate of this cluster,
-//! anything else that connected is a client. Handshakes run side by side, each with a time limit. Their number is
-//! bounded, and some places are kept for other servers (`slots`).
+//! [`Endpoint::accept`] returns only authenticated connections: a peer presented a certificate of
+//! this cluster, and anything else is a client. Handshakes run concurrently, each with a timeout.
+//! Their number is bounded, and some capacity is reserved for other servers (`handshake_limit`).
 //!
-//! After the handshake the accepting server tells a peer on a stream of its own that it was
-//! admitted. TLS 1.3 ends for the dialling side before its certificate is looked at, and so a dial
-//! would succeed and the link break a moment later, without a reason to show to an operator.
+//! After the handshake, the accepting server confirms a peer's admission on a separate stream. In
+//! TLS 1.3 the dialling side finishes before its certificate is checked, so without this a dial
+//! would succeed and the link would break a moment later, with no reason to show the operator.
 
 mod accept;
 mod config;
@@ -35,32 +35,33 @@ use crate::tls::{ANY_SERVER, ServerTls, Trust, in_time};
 use accept::ADMITTED;
 use slots::Slots;
 
-/// How long a handshake may go on after a hint that nobody listens there: a round trip around the world.
+/// How long a handshake may continue after a "port unreachable" hint: one round trip around the
+/// world.
 const HINTED: Duration = Duration::from_millis(250);
 
-/// What a server's endpoint is made of.
+/// The configuration of a server's endpoint.
 #[derive(Clone, Debug)]
 pub struct ServerEndpointConfig {
-    /// Where to listen; port 0 takes a free one.
+    /// The address to listen on; port 0 picks a free port.
     pub listen: SocketAddr,
     /// The server's certificate and key.
     pub credentials: Credentials,
-    /// The authority's certificate, or two of them while one replaces the other.
+    /// The authority's certificate, or two of them during a rotation.
     pub authority_pem: String,
-    /// Known to the cluster's servers alone, and the same after a restart. With it a restarted server
-    /// can tell the peers of the old process that their connections are gone; without, they would wait
-    /// out the idle time.
+    /// A secret known only to the cluster's servers, and stable across restarts. It lets a
+    /// restarted server send stateless resets for the old process's connections, so that peers need
+    /// not wait for the idle timeout.
     pub reset_secret: [u8; 32],
 }
 
-/// A UDP socket speaking QUIC. Clones are the same endpoint.
+/// A QUIC endpoint on a UDP socket. Clones share the endpoint.
 #[derive(Clone)]
 pub struct Endpoint(Arc<Inner>);
 
 struct Inner {
     quinn: quinn::Endpoint,
     socket: Arc<HintSocket>,
-    /// Dials addresses of the family that `socket` does not have; made at the first such dial.
+    /// Dials addresses of the family that `socket` cannot reach. Created on first use.
     other: StdMutex<Option<Way>>,
     role: Role,
 }
@@ -86,13 +87,13 @@ struct Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // It holds the endpoint, and with it the port.
+        // The task holds the endpoint, which keeps the port bound.
         self.acceptor.abort();
     }
 }
 
 impl Endpoint {
-    /// Binds, and begins to accept. Must be called inside a tokio runtime.
+    /// Binds the socket and starts accepting. Must be called inside a tokio runtime.
     ///
     /// # Errors
     /// See [`BindError`].
@@ -138,8 +139,8 @@ impl Endpoint {
         self.0.quinn.local_addr()
     }
 
-    /// The next connection, after its handshake. `None` when the endpoint is closed, and always for
-    /// a client. Cancelling loses nothing.
+    /// Returns the next connection that completed its handshake. Returns `None` once the endpoint
+    /// is closed, and always for a client. Cancel safe.
     pub async fn accept(&self) -> Option<Accepted> {
         match &self.0.role {
             Role::Server(server) => server.accepted.lock().await.recv().await,
@@ -170,8 +171,9 @@ impl Endpoint {
         within(address, limit, admitted).await
     }
 
-    /// Keeps places for that server's handshakes: it dials from where it listens. Call it with every
-    /// address that its name turns out to have; the last one counts. Does nothing for a client.
+    /// Reserves handshake capacity for a peer, which dials from the address it listens on. Call it
+    /// with each address that the peer's name resolves to; the last call wins. Does nothing for a
+    /// client.
     pub fn expect_peer(&self, name: &str, address: SocketAddr) {
         if let Role::Server(server) = &self.0.role {
             server.slots.expect(name, address);
@@ -220,8 +222,8 @@ impl Endpoint {
         names::first(name, addresses, dial).await
     }
 
-    /// The socket from which that address can be dialled: the one that listens, or, for the other family,
-    /// one on a free port.
+    /// Returns the socket that can dial this address: the listening socket, or one on a free port
+    /// for the other family.
     fn way_to(&self, address: SocketAddr) -> Result<Way, DialError> {
         let no_way = |reason: &dyn std::fmt::Display| DialError::NoWay {
             address,
@@ -245,8 +247,8 @@ impl Endpoint {
         Ok(other.insert(Way { quinn, socket }).clone())
     }
 
-    /// A handshake. Ends early if the kernel says that nobody listens there, but not at once:
-    /// anybody can send that packet, and a handshake that completes disproves it.
+    /// Performs a handshake. It fails early after a "port unreachable" hint, but only after a grace
+    /// period, because anyone can forge that packet and a completed handshake disproves it.
     async fn connect(
         &self,
         address: SocketAddr,
@@ -277,11 +279,11 @@ impl Endpoint {
         }
     }
 
-    /// Shows another certificate and trusts another authority (or two) from now on, of the same
-    /// cluster: towards those who connect, and those we dial. Connections that are open stay.
+    /// Switches to a new certificate and authority (or two) of the same cluster, for both incoming
+    /// and outgoing connections. Open connections are unaffected.
     ///
     /// # Errors
-    /// See [`ReloadError`]; everything then stays as it was.
+    /// See [`ReloadError`]; nothing is changed.
     pub fn reload(
         &self,
         credentials: &Credentials,
@@ -303,7 +305,7 @@ impl Endpoint {
         Ok(())
     }
 
-    /// Who this server is by its own certificate; `None` for a client.
+    /// Returns the identity in this server's certificate, or `None` for a client.
     pub fn identity(&self) -> Option<Identity> {
         match &self.0.role {
             Role::Server(server) => Some(read(&server.tls).identity.clone()),
@@ -311,22 +313,23 @@ impl Endpoint {
         }
     }
 
-    /// Addresses that we sent to and where nobody listens, from now on. See [`crate::hint`].
+    /// Subscribes to the addresses that we send to and that turn out to be unreachable. See
+    /// [`crate::hint`].
     pub fn hints(&self) -> Hints {
         self.0.socket.hints()
     }
 
-    /// Sends one byte that means nothing: if nobody listens at `address`, a hint comes back.
+    /// Sends a one-byte probe, which causes a hint if nothing listens at `address`.
     ///
     /// # Errors
-    /// If the socket's buffer is full; try again later.
+    /// The socket's buffer is full; try again later.
     pub fn canary(&self, address: SocketAddr) -> std::io::Result<()> {
         let way = self.way_to(address).map_err(std::io::Error::other)?;
         way.socket.canary(address)
     }
 
-    /// Closes every connection, tells the other side why, and no longer accepts or dials. A second call does nothing.
-    /// The port is free once every clone and every connection is dropped.
+    /// Closes all connections with this reason and stops accepting and dialling. A second call does
+    /// nothing. The port is released once every clone and connection is dropped.
     pub fn close(&self, reason: &str) {
         for quinn in self.sockets() {
             quinn.close(CloseCode::Stopping.into(), reason.as_bytes());
@@ -339,10 +342,10 @@ impl Endpoint {
         std::iter::once(self.0.quinn.clone()).chain(other)
     }
 
-    /// Waits until the other sides had a chance to read why, but no longer than `limit`.
+    /// Waits up to `limit` for the remote sides to receive the close reason.
     ///
     /// # Errors
-    /// How many connections are still not done.
+    /// Returns the number of connections that are still open.
     pub async fn wait_idle(&self, limit: Duration) -> Result<(), StillOpen> {
         let idle = async {
             for quinn in self.sockets() {
@@ -359,8 +362,8 @@ fn read(tls: &RwLock<Arc<ServerTls>>) -> Arc<ServerTls> {
     tls.read().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// Whether a socket that is bound to `local` can send to `to`, and hear from there. If they are of different families,
-/// it can only if it is bound to all addresses of both.
+/// Whether a socket bound to `local` can exchange packets with `to`. Across address families, that
+/// requires a dual-stack wildcard address.
 pub fn reaches(local: IpAddr, to: IpAddr) -> bool {
     match (local.to_canonical(), to.to_canonical()) {
         (IpAddr::V6(local), IpAddr::V4(_)) => local.is_unspecified(),
@@ -368,7 +371,7 @@ pub fn reaches(local: IpAddr, to: IpAddr) -> bool {
     }
 }
 
-/// An address as it can be compared: one of IPv4 may come in the form of IPv6.
+/// Normalizes an address for comparison by converting an IPv4-mapped IPv6 address to IPv4.
 pub fn canonical(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(address.ip().to_canonical(), address.port())
 }
@@ -397,7 +400,7 @@ async fn await_admission(address: SocketAddr, connection: &Connection) -> Result
     }
 }
 
-/// Why somebody is not taken for a server of the cluster.
+/// Why a peer is not accepted as a server of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NotAMember {
     #[error("a server must present a cluster certificate, but this one presented none")]

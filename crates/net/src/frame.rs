@@ -1,8 +1,9 @@
-//! Frames on a stream, as [`chatty_core::wire::stream`] cuts them.
+//! Reads and writes length-prefixed frames, in the format of [`chatty_core::wire::stream`].
 //!
-//! A read takes what has come, up to 64 KiB, and gives out every frame in it; a write takes many frames. (One message a
-//! write costs four times the CPU of 1 KiB a write; beyond 8 KiB little is gained.) What a kind means is for the
-//! caller. An unknown kind has a length like any other, and is skipped by dropping its frame.
+//! A read takes up to 64 KiB and yields every frame in it, and a write sends many frames. (One
+//! message per write costs four times the CPU of 1 KiB per write; beyond 8 KiB little is gained.)
+//! The caller interprets frame kinds. An unknown kind has a length like any other, so it is skipped
+//! by dropping the frame.
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 pub use chatty_core::wire::FRAME_BYTES_MAX;
@@ -11,34 +12,34 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use crate::outlet::Outlet;
 
-/// Room for one read. It begins small, because most connections of a server are clients that say
-/// little, and doubles while reads fill it.
+/// The size of one read. It starts small, because most connections are clients that send little,
+/// and doubles while reads fill it.
 const READ_BYTES_MIN: usize = 4 << 10;
 const READ_BYTES_MAX: usize = 64 << 10;
 
-/// A frame as it came: the body has not been looked at. It shares memory with its neighbours from the same read, so
-/// copy a small part that you keep for long.
+/// A frame whose body is not decoded yet. It shares its buffer with other frames of the same read,
+/// so copy any small part that you keep for long.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RawFrame {
-    /// What it is.
+    /// The frame type.
     pub kind: u8,
-    /// The rest.
+    /// The undecoded body.
     pub body: Bytes,
 }
 
-/// Why a stream gives no more frames. All but [`FrameError::Io`] are the sender's fault.
+/// Why reading frames failed. All but [`FrameError::Io`] are the sender's fault.
 #[derive(Debug, thiserror::Error)]
 pub enum FrameError {
-    /// A length above what is allowed. Found before any memory was taken for it. Reading goes on if more is allowed
-    /// after all (see [`FrameReader::allow`]).
+    /// The length exceeds the limit. This is detected before allocating. Reading can continue after
+    /// raising the limit with [`FrameReader::set_max_length`].
     #[error("a frame of {length} bytes exceeds the limit of {max}")]
     TooLong {
-        /// What was announced.
+        /// The announced length.
         length: u32,
-        /// What is allowed.
+        /// The limit.
         max: usize,
     },
-    /// A length of 0: not even a kind.
+    /// The length is 0, so the frame has no kind.
     #[error("received an empty frame")]
     Empty,
     /// The stream ended inside a frame.
@@ -58,29 +59,30 @@ impl From<BadLength> for FrameError {
     }
 }
 
-/// Takes frames from a stream.
+/// Reads frames from a stream.
 #[derive(Debug)]
 pub struct FrameReader<R> {
     from: R,
     buffer: BytesMut,
-    /// Room to make for the next read.
+    /// The capacity to reserve for the next read.
     room: usize,
-    /// The longest frame that is taken.
+    /// The maximum frame length.
     max: usize,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
-    /// Reads frames from here, of up to [`FRAME_BYTES_MAX`].
+    /// Creates a reader that accepts frames of up to [`FRAME_BYTES_MAX`].
     pub fn new(from: R) -> Self {
         Self { from, buffer: BytesMut::new(), room: READ_BYTES_MIN, max: FRAME_BYTES_MAX }
     }
 
-    /// Sets how long kind and body may be together, from the next frame on: up to [`FRAME_BYTES_MAX`].
+    /// Sets the maximum length of kind and body, starting with the next frame. Capped at
+    /// [`FRAME_BYTES_MAX`].
     pub fn allow(&mut self, bytes: usize) {
         self.max = bytes.min(FRAME_BYTES_MAX);
     }
 
-    /// The next frame, or `None` if the stream ended after a whole one. Cancelling loses nothing.
+    /// Returns the next frame, or `None` if the stream ended at a frame boundary. Cancel safe.
     ///
     /// # Errors
     /// See [`FrameError`]; a second call fails again.
@@ -112,12 +114,12 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         Ok(Some(RawFrame { kind: frame.get_u8(), body: frame }))
     }
 
-    /// How many bytes have come of frames that were not taken yet.
+    /// Returns the number of bytes received but not yet returned as frames.
     pub fn begun(&self) -> usize {
         self.buffer.len()
     }
 
-    /// Memory follows the bytes that came, never the length that was announced.
+    /// Memory grows with the bytes received, never with the announced length.
     fn make_room(&mut self) {
         if self.buffer.capacity() - self.buffer.len() < self.room / 4 {
             self.buffer.reserve(self.room);
@@ -129,7 +131,7 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a frame of {length} bytes exceeds the limit of {FRAME_BYTES_MAX}; send it in parts")]
 pub struct FrameTooLong {
-    /// Kind and body.
+    /// The length of kind and body.
     pub length: usize,
 }
 
@@ -159,7 +161,7 @@ pub fn put_frame(
     }
 }
 
-/// Puts frames on a stream: [`push`](Self::push) many, then [`flush`](Self::flush).
+/// Writes frames to a stream: [`push`](Self::push) many, then [`flush`](Self::flush).
 #[derive(Debug)]
 pub struct FrameWriter<W = quinn::SendStream> {
     to: W,
@@ -169,41 +171,42 @@ pub struct FrameWriter<W = quinn::SendStream> {
 }
 
 impl<W> FrameWriter<W> {
-    /// Writes frames to here.
+    /// Creates a writer for this stream.
     pub fn new(to: W) -> Self {
         Self { to, buffer: BytesMut::new(), writing: Bytes::new() }
     }
 
-    /// Keeps a frame for the next flush.
+    /// Buffers a frame for the next flush.
     ///
     /// # Errors
-    /// If it is too long; it is not sent, and the others are.
+    /// The frame is too long. It is dropped, and other frames are unaffected.
     pub fn push(&mut self, kind: u8, body: impl FnOnce(&mut BytesMut)) -> Result<(), FrameTooLong> {
         put_frame(&mut self.buffer, kind, body)
     }
 
-    /// How many bytes wait for a flush. The buffer has no limit of its own: the caller has one.
+    /// Returns the number of bytes waiting for a flush. The buffer is unbounded, so the caller must
+    /// enforce a limit.
     pub fn waiting(&self) -> usize {
         self.buffer.len() + self.writing.len()
     }
 
-    /// The stream, to look at.
+    /// Returns a reference to the stream.
     pub fn outlet(&self) -> &W {
         &self.to
     }
 
-    /// The stream, to finish or reset it. What was not flushed is dropped.
+    /// Returns the stream, so that it can be finished or reset. Unflushed data is dropped.
     pub fn into_stream(self) -> W {
         self.to
     }
 }
 
 impl<W: Outlet> FrameWriter<W> {
-    /// Hands everything to the stream. Waits while the receiver lets no more in; cancelling loses nothing,
-    /// the next flush goes on.
+    /// Writes all buffered frames, waiting while flow control blocks the stream. Cancel safe: the
+    /// next flush continues.
     ///
     /// # Errors
-    /// If the stream or the connection is closed.
+    /// The stream or the connection is closed.
     pub async fn flush(&mut self) -> Result<(), W::Error> {
         loop {
             if self.writing.is_empty() {
@@ -218,8 +221,8 @@ impl<W: Outlet> FrameWriter<W> {
 }
 
 impl FrameWriter {
-    /// Hands over bytes that are whole frames already, as [`put_frame`] makes them, after what was pushed before.
-    /// They are not copied. If this is cancelled, a part of them may be gone: write nothing more.
+    /// Writes frames that were already encoded with [`put_frame`], after any pushed frames and
+    /// without copying. Not cancel safe: write nothing more after a cancellation.
     ///
     /// # Errors
     /// As for [`Self::flush`].

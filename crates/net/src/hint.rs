@@ -1,13 +1,12 @@
-//! Hints that a server died: where nobody listens any more, the kernel of that machine answers a
-//! datagram with ICMP "port unreachable", within a round trip instead of an idle timeout.
+//! Hints that a server died. When nothing listens on a port, that machine's kernel answers a
+//! datagram with ICMP "port unreachable", which takes one round trip instead of an idle timeout.
 //!
-//! A hint is a hint. Anybody who guesses two ports can forge one, a dead machine sends none, and a
-//! server that was restarted may be back: check with the peer before acting on it.
+//! A hint is not proof. Anyone who guesses two ports can forge one, a dead machine sends none, and
+//! a restarted server may already be back. Check with the peer before acting on it.
 //!
-//! Asking the kernel for these errors has a price: the next call on the socket fails with an error
-//! that is about another datagram. The socket here keeps such errors from QUIC, which would take the
-//! first for the end of its socket, and its watcher empties the queue of errors as they come: they
-//! wake nobody who waits to read.
+//! Enabling these errors has a cost: the next call on the socket fails with an error about a
+//! different datagram. This socket hides such errors from QUIC, which would treat the first as
+//! fatal. A watcher task drains the error queue, because queued errors do not wake readers.
 
 use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
@@ -24,27 +23,28 @@ mod linux;
 #[cfg(target_os = "linux")]
 use linux::ErrorQueue;
 
-/// The most hints that wait for one receiver. Beyond that, it loses the oldest.
+/// The maximum number of hints queued per receiver. Beyond that, the oldest are dropped.
 const HINTS_MAX: usize = 64;
-/// The most errors of the socket that are read in a row before other tasks have their turn.
+/// The maximum number of socket errors read before yielding to other tasks.
 const ERRORS_MAX: usize = 64;
 /// The most attempts to send a datagram. The kernel may report an error about an earlier one instead; once that is
 /// read, the second attempt succeeds. The third is for an error that came in between.
 const SENDS_MAX: usize = 3;
-/// The system's number for a datagram that is longer than the path carries (`EMSGSIZE`).
+/// The error number for a datagram that exceeds the path MTU (`EMSGSIZE`).
 #[cfg(target_os = "linux")]
 const TOO_LONG: i32 = nix::libc::EMSGSIZE;
 #[cfg(not(target_os = "linux"))]
 const TOO_LONG: i32 = 40;
-/// One byte is not a QUIC packet: a receiver that lives drops it without an answer.
+/// One byte is not a QUIC packet, so a live receiver drops it silently.
 const CANARY: &[u8] = &[0];
 
-/// Addresses where nobody listens, as they are found. Only addresses that we sent to.
+/// A stream of addresses that we sent to and that are unreachable.
 #[derive(Debug)]
 pub struct Hints(broadcast::Receiver<SocketAddr>);
 
 impl Hints {
-    /// The next address; `None` when the endpoint is gone. Cancelling loses nothing. A late reader misses the oldest.
+    /// Returns the next address, or `None` once the endpoint is gone. Cancel safe. A slow reader
+    /// misses the oldest hints.
     pub async fn next(&mut self) -> Option<SocketAddr> {
         loop {
             match self.0.recv().await {
@@ -59,10 +59,10 @@ impl Hints {
 /// The socket under a QUIC endpoint.
 #[derive(Debug)]
 pub(crate) struct HintSocket {
-    /// Receives, and waits for room to send.
+    /// Receives datagrams and waits until the socket is writable.
     inner: Arc<dyn AsyncUdpSocket>,
-    /// The same socket, to send on: `inner` drops a datagram that the kernel did not take, and says
-    /// nothing.
+    /// The same socket, used for sending, because `inner` silently drops a datagram that the kernel
+    /// rejects.
     sender: UdpSocket,
     sending: UdpSocketState,
     hints: broadcast::Sender<SocketAddr>,
@@ -70,12 +70,12 @@ pub(crate) struct HintSocket {
 }
 
 impl HintSocket {
-    /// Takes over a bound socket.
+    /// Wraps a bound socket.
     pub(crate) fn new(socket: UdpSocket) -> io::Result<Self> {
         Self::telling(socket, broadcast::Sender::new(HINTS_MAX))
     }
 
-    /// Takes over another socket; its hints come with those of this one.
+    /// Wraps another socket, whose hints go to this one's channel.
     pub(crate) fn beside(&self, socket: UdpSocket) -> io::Result<Self> {
         Self::telling(socket, self.hints.clone())
     }
@@ -97,13 +97,13 @@ impl HintSocket {
         Hints(self.hints.subscribe())
     }
 
-    /// Anybody can do this who sends packets to this machine.
+    /// Injects a hint, as anyone who can send packets to this machine could.
     #[cfg(test)]
     pub(crate) fn forge_hint(&self, address: SocketAddr) {
         let _ = self.hints.send(address);
     }
 
-    /// Sends the smallest datagram there is to `to`: if nobody listens there, a hint comes back.
+    /// Sends a minimal datagram to `to`, which causes a hint if nothing listens there.
     pub(crate) fn canary(&self, to: SocketAddr) -> io::Result<()> {
         let destination = match (self.inner.local_addr()?, to) {
             (SocketAddr::V6(_), SocketAddr::V4(to)) => {
@@ -131,11 +131,11 @@ impl AsyncUdpSocket for HintSocket {
         for _ in 0..SENDS_MAX {
             match self.sending.try_send((&self.sender).into(), transmit) {
                 Ok(()) => return Ok(()),
-                // This tells the runtime to wait for room.
+                // This makes the runtime wait until the socket is writable.
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     return self.inner.try_send(transmit);
                 }
-                // A probe of what the path carries.
+                // A path MTU probe.
                 Err(error) if error.raw_os_error() == Some(TOO_LONG) => return Ok(()),
                 Err(error) => {
                     tracing::debug!(%error, to = %transmit.destination, "an error instead of sending");
@@ -143,7 +143,7 @@ impl AsyncUdpSocket for HintSocket {
                 }
             }
         }
-        // It is about this datagram, then, and it is lost like any other.
+        // The error is about this datagram, so treat it as lost.
         Ok(())
     }
 
@@ -162,7 +162,8 @@ impl AsyncUdpSocket for HintSocket {
                 other => return other,
             }
         }
-        // An error that stays is the runtime's own end; until then, let others run.
+        // A persistent error means that the runtime is shutting down; yield to other tasks until
+        // then.
         cx.waker().wake_by_ref();
         Poll::Pending
     }
@@ -184,7 +185,7 @@ impl AsyncUdpSocket for HintSocket {
     }
 }
 
-/// Elsewhere the kernel is not asked, and no hints come.
+/// Other systems provide no hints.
 #[cfg(not(target_os = "linux"))]
 #[derive(Debug)]
 struct ErrorQueue;
@@ -205,9 +206,9 @@ mod tests {
 
     use super::*;
 
-    // One thread, and nothing awaited: the watcher has no turn to read the errors first.
+    // With one thread and no await, the watcher cannot read the errors first.
     #[tokio::test]
-    async fn a_datagram_is_sent_although_an_earlier_one_was_refused() {
+    async fn datagram_is_sent_after_an_earlier_icmp_error() {
         let bind = || UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let living = bind();
         living.set_read_timeout(Some(Duration::from_secs(20))).unwrap();

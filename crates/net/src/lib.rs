@@ -1,17 +1,16 @@
-//! Opaque frames over QUIC, and the certificates that say who is at the other end.
-//! Clients have a way over TCP, too, for networks that let no UDP through.
+//! The transport: opaque frames over QUIC, and the certificates that identify servers. Clients can
+//! also use TCP on networks that block UDP.
 //!
-//! - [`pki`]: the authority of a cluster, the certificates of its servers, their fingerprints.
-//! - [`endpoint`]: one UDP socket that accepts and dials; nobody without a certificate of the
-//!   cluster passes for a server.
-//! - [`hint`]: the kernel of a machine answers for a process that died; what it says is passed on.
-//! - [`frame`]: length, kind, body: frames in and out of a stream, many to a read or write.
-//! - [`outlet`]: what a stream must do for frames to go there.
-//! - [`tcp`]: a client's way to a server over TCP and TLS.
+//! - [`pki`]: the cluster's certificate authority, server certificates and fingerprints.
+//! - [`endpoint`]: a UDP socket that accepts and dials, and authenticates servers by certificate.
+//! - [`unreachable`](mod@unreachable): ICMP "port unreachable" hints that a server died.
+//! - [`frame`]: batched reading and writing of frames (length, kind, body).
+//! - [`sink`]: the trait for streams that frames are written to.
+//! - [`tcp`]: the client's fallback over TCP and TLS.
 //! - [`link`]: the streams between two servers, one for each class and direction.
 //!
-//! This crate knows nothing of the protocol: what a kind means, and what to do about a bad body, is
-//! for `chatty-core` and the caller.
+//! This crate does not know the protocol. `chatty-core` and the caller interpret frame kinds and
+//! handle invalid bodies.
 
 pub mod pki;
 mod tls;

@@ -1,8 +1,8 @@
-//! The streams between two servers: one for each class and direction.
+//! The streams between two servers: one for each traffic class and direction.
 //!
-//! Loss holds back the class it hit and no other, and nothing waits behind what is bulky. The
-//! first byte of a stream says its class; frames follow. A client's connection has no classes: it
-//! is the one bidirectional stream that the client opens.
+//! Packet loss delays only the class it hits, and nothing waits behind bulk data. The first byte of
+//! a stream is its class, followed by frames. A client connection has no classes, only the one
+//! bidirectional stream that the client opens.
 
 use chatty_core::wire::frame::Class;
 use quinn::{Connection, ConnectionError, ReadExactError, RecvStream, WriteError};
@@ -24,9 +24,10 @@ pub fn class_from_byte(byte: u8) -> Option<Class> {
     Class::ALL.into_iter().find(|&class| class_to_byte(class) == byte)
 }
 
-/// For QUIC: a higher number is sent first, and equal ones take turns, packet by packet. So new events hardly wait for
-/// a catch-up. If they always went first, they could fill a narrow line for ever, and the other server could take in
-/// none of them, because the earlier ones would never come.
+/// The QUIC stream priority. Higher numbers are sent first, and equal ones alternate packet by
+/// packet, so new events hardly wait for a catch-up. If new events always went first, they could
+/// saturate a slow link forever, and the other server could apply none of them because the earlier
+/// events would never arrive.
 const fn priority(class: Class) -> i32 {
     match class {
         Class::Control => 1,
@@ -34,20 +35,20 @@ const fn priority(class: Class) -> i32 {
     }
 }
 
-/// Why a link is of no use; close it. All but [`LinkError::Lost`] and [`LinkError::Write`] are the
-/// other side's fault.
+/// Why a link is unusable and must be closed. All but [`LinkError::Lost`] and [`LinkError::Write`]
+/// are the other side's fault.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
     /// The connection ended.
     #[error("the link was lost: {0}")]
     Lost(#[from] ConnectionError),
-    /// A stream of ours was stopped.
+    /// The peer stopped one of our streams.
     #[error("the other server stopped a stream: {0}")]
     Write(#[from] WriteError),
     /// A stream ended before its first byte.
     #[error("a stream without a class: {0}")]
     NoClass(ReadExactError),
-    /// The first byte of a stream is no class.
+    /// The first byte of a stream is not a known class.
     #[error("a stream of unknown class {0}; does the other server run a newer version?")]
     UnknownClass(u8),
     /// A second stream of a class.
@@ -55,7 +56,7 @@ pub enum LinkError {
     Duplicate(Class),
 }
 
-/// Our four streams of a link.
+/// The four outgoing streams of a link.
 #[derive(Debug)]
 pub struct LinkStreams([FrameWriter; 4]);
 
@@ -79,7 +80,7 @@ impl LinkStreams {
         class.of(self.0.each_mut())
     }
 
-    /// All four in the order of [`Class::ALL`], for a task each.
+    /// Returns all four writers in the order of [`Class::ALL`], so that each can get its own task.
     pub fn into_writers(self) -> [FrameWriter; 4] {
         self.0
     }
@@ -92,7 +93,7 @@ async fn open_class(connection: &Connection, class: Class) -> Result<FrameWriter
     Ok(FrameWriter::new(stream))
 }
 
-/// The other server's four streams of a link, as they come.
+/// Accepts the four incoming streams of a link as they arrive.
 pub fn accept_classes(connection: &Connection) -> ClassStreams {
     ClassStreams { connection: connection.clone(), seen: [Seen::Not; 4], opening: None }
 }
@@ -102,7 +103,7 @@ pub fn accept_classes(connection: &Connection) -> ClassStreams {
 pub struct ClassStreams {
     connection: Connection,
     seen: [Seen; 4],
-    /// Accepted, and its first byte has not come.
+    /// A stream that was accepted but whose first byte has not arrived.
     opening: Option<RecvStream>,
 }
 
@@ -113,10 +114,10 @@ enum Seen {
 }
 
 impl ClassStreams {
-    /// The next stream; `None` after all four. Cancelling loses nothing.
+    /// Returns the next stream, or `None` after all four. Cancel safe.
     ///
     /// # Errors
-    /// See [`LinkError`]: close the connection.
+    /// See [`LinkError`]; close the connection.
     pub async fn next(&mut self) -> Result<Option<(Class, FrameReader<RecvStream>)>, LinkError> {
         if self.seen == [Seen::Once; 4] {
             return Ok(None);
@@ -144,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_class_is_its_byte_and_no_other_byte_is_a_class() {
+    fn class_bytes_round_trip() {
         let classes: Vec<_> = (0..=255).filter_map(class_from_byte).collect();
         assert_eq!(classes, Class::ALL);
         assert!(Class::ALL.is_sorted_by_key(|&class| std::cmp::Reverse(priority(class))));

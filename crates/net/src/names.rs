@@ -1,4 +1,5 @@
-//! Names of servers: what is one, and which of its addresses answers (RFC 8305, section 5).
+//! Validates and resolves server addresses, and dials them in the style of Happy Eyeballs (RFC
+//! 8305, section 5).
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,17 +8,17 @@ use tokio::task::JoinSet;
 
 use crate::endpoint::DialError;
 
-/// Time between dials to the addresses of one name, while none answers.
+/// The delay before dialling the next address of a name.
 const APART: Duration = Duration::from_millis(250);
 /// The most addresses of one name that are tried.
 const ADDRESSES_MAX: usize = 8;
 
-/// Whether it is host:port; whether the host exists is found out when it is dialled.
+/// Whether this has the form host:port. The host is not resolved.
 pub fn is_address(addr: &str) -> bool {
     addr.parse::<SocketAddr>().is_ok_and(|addr| addr.port() != 0)
         || addr.rsplit_once(':').is_some_and(|(host, port)| {
             let is_host = |c: char| c.is_alphanumeric() || matches!(c, '.' | '-' | '_');
-            // A number may have a sign, a port may not.
+            // `parse` accepts a sign, which a port must not have.
             port.bytes().all(|c| c.is_ascii_digit())
                 && port.parse::<u16>().is_ok_and(|port| port != 0)
                 && !host.is_empty()
@@ -25,7 +26,7 @@ pub fn is_address(addr: &str) -> bool {
         })
 }
 
-/// The addresses of host:port.
+/// Resolves host:port.
 pub(crate) async fn look_up(name: &str) -> Result<Vec<SocketAddr>, DialError> {
     match tokio::net::lookup_host(name).await {
         Ok(found) => Ok(found.take(ADDRESSES_MAX).collect()),
@@ -33,8 +34,8 @@ pub(crate) async fn look_up(name: &str) -> Result<Vec<SocketAddr>, DialError> {
     }
 }
 
-/// Tries each address when the one before has failed, or has not answered at once. Gives the first that
-/// answers, else the last failure.
+/// Dials each address once the previous one has failed or has not answered promptly. Returns the
+/// first success, or else the last error.
 pub(crate) async fn first<T, F>(
     name: &str,
     addresses: Vec<SocketAddr>,
@@ -76,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_address_is_a_host_and_a_port() {
+    fn address_needs_a_host_and_a_port() {
         let good = ["127.0.0.1:1", "[::1]:7400", "chat.example.org:7400", "s1:7400"];
         assert!(good.into_iter().all(is_address));
         let bad =

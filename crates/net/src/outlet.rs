@@ -1,4 +1,5 @@
-//! Where frames go: a QUIC stream, or one that keeps bytes back until it is flushed, as TLS over TCP does.
+//! Destinations for frames: a QUIC stream, or a stream that buffers until it is flushed, such as
+//! TLS over TCP.
 
 use std::io;
 use std::pin::Pin;
@@ -7,16 +8,17 @@ use std::task::{Context, Waker};
 use bytes::{Buf as _, Bytes};
 use tokio::io::{AsyncWrite, AsyncWriteExt as _};
 
-/// How much is flushed at once. Little, so that a long frame is seen to move on a slow line: see [`Flushed::passed`].
+/// How much is flushed at once. It is small, so that a long frame shows progress on a slow link:
+/// see [`FlushingSink::chunks_flushed`].
 const PIECE_BYTES: usize = 4 << 10;
 
-/// A stream to put frames on; see [`FrameWriter`](crate::FrameWriter).
+/// A stream that frames are written to; see [`FrameWriter`](crate::FrameWriter).
 pub trait Outlet {
-    /// Why it takes no more.
+    /// Why the stream accepts no more data.
     type Error;
 
-    /// Passes on as much as there is room for, and takes it off `bytes`; waits while there is none.
-    /// Cancelling loses nothing, if the next call is given the same bytes.
+    /// Writes as much as fits and removes it from `bytes`, waiting while nothing fits. Cancel safe
+    /// if the next call gets the same bytes.
     fn pass(&mut self, bytes: &mut Bytes) -> impl Future<Output = Result<(), Self::Error>> + Send;
 }
 
@@ -29,31 +31,31 @@ impl Outlet for quinn::SendStream {
     }
 }
 
-/// Any other stream. Bytes count as passed on once they are flushed.
+/// Adapts any other stream. Bytes count as written once they are flushed.
 #[derive(Debug)]
 pub struct Flushed<W> {
     to: W,
-    /// How much of the present piece is written.
+    /// How much of the current chunk is written.
     written: usize,
     passed: u64,
 }
 
 impl<W: AsyncWrite + Unpin> Flushed<W> {
-    /// Passes on to here.
+    /// Wraps a stream.
     pub fn new(to: W) -> Self {
         Self { to, written: 0, passed: 0 }
     }
 
-    /// How many pieces the system has taken. If one had to wait, a higher number says that the other side
-    /// has made room since.
+    /// Returns the number of chunks that the system has accepted. If a write was blocked, an
+    /// increase shows that the remote side has read data since.
     pub fn passed(&self) -> u64 {
         self.passed
     }
 
-    /// Says that nothing more comes, if there is room for that now.
+    /// Shuts down the stream, if that is possible without waiting.
     pub fn end(mut self) {
         let mut context = Context::from_waker(Waker::noop());
-        // If the other side does not hear it, it sees the connection end.
+        // If this is not sent, the remote side sees the connection close instead.
         let _ = Pin::new(&mut self.to).poll_shutdown(&mut context);
     }
 }
@@ -86,7 +88,7 @@ mod tests {
     use crate::frame::{FrameReader, FrameWriter};
 
     #[tokio::test]
-    async fn what_a_cancelled_flush_has_begun_is_sent_once() {
+    async fn cancelled_flush_sends_each_byte_once() {
         let (to, from) = duplex(1000);
         let mut writer = FrameWriter::new(Flushed::new(BufWriter::new(to)));
         let mut reader = FrameReader::new(from);
@@ -96,7 +98,7 @@ mod tests {
             tokio::select! { biased;
                 flushed = writer.flush(), if writer.waiting() > 0 => flushed.unwrap(),
                 frame = reader.next() => break frame.unwrap().unwrap(),
-                // Both are dropped and begin anew.
+                // Both futures are dropped and restarted.
                 () = tokio::task::yield_now() => {}
             }
         };

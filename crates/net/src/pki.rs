@@ -1,11 +1,11 @@
 //! The cluster's certificate authority and the certificates it issues.
 //!
-//! A cluster is made with one authority (10 years, kept offline). Each server has a certificate of
-//! it (90 days) that names the server twice: a DNS name shared by all servers of the cluster, which
-//! TLS verifies, and a URI `chatty://<cluster>/<slot>/<generation>/<server>`, which says which one
-//! it is. The authority's own certificate carries `chatty://<cluster>`.
+//! A cluster has one authority (valid for 10 years, kept offline). It issues each server a
+//! certificate (90 days) with two names: a DNS name shared by all servers of the cluster, which TLS
+//! verifies, and a URI `chatty://<cluster>/<slot>/<generation>/<server>`, which identifies the
+//! server. The authority's own certificate has the URI `chatty://<cluster>`.
 //!
-//! Clients know a cluster by the [`Fingerprint`] of its authority and nothing else.
+//! Clients identify a cluster only by the [`Fingerprint`] of its authority.
 
 use std::fmt;
 use std::str::FromStr;
@@ -22,36 +22,36 @@ use rustls::pki_types::pem::PemObject;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
-/// How long a server's certificate is good for, unless the operator says otherwise.
+/// The default validity of a server's certificate.
 pub const SERVER_VALIDITY: Duration = Duration::from_hours(90 * 24);
-/// How long an authority is good for.
+/// The validity of an authority.
 const AUTHORITY_VALIDITY: Duration = Duration::from_hours(3650 * 24);
-/// Certificates begin this long before they are made: the clocks of a cluster may differ.
+/// Certificates are backdated by this much to allow for clock skew.
 const BACKDATE: Duration = Duration::from_hours(1);
 
-/// Why a certificate or key was not made or not understood. Nothing was changed.
+/// Why a certificate or key could not be created or read. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PkiError {
-    /// No certificate in the text.
+    /// The text contains no certificate.
     #[error("this is not a PEM certificate; use the file exactly as chatty wrote it")]
     NotACertificate,
-    /// No `chatty://` name, or one of another form.
+    /// The `chatty://` name is missing or malformed.
     #[error("this is not a chatty {expected} certificate; is it the right file?")]
     NotOfChatty {
-        /// What it should have been: `authority` or `server`.
+        /// The expected kind of certificate: `authority` or `server`.
         expected: &'static str,
     },
     /// The certificate belongs to another key.
     #[error("the key does not match the certificate; use the two files that were created together")]
     KeyMismatch,
-    /// The identity names another cluster than the authority's.
+    /// The identity and the authority belong to different clusters.
     #[error(
         "the authority belongs to cluster {authority} and cannot issue certificates for cluster {asked}"
     )]
     OtherCluster {
-        /// Of the authority.
+        /// The authority's cluster.
         authority: ClusterId,
-        /// Of the identity.
+        /// The identity's cluster.
         asked: ClusterId,
     },
     /// The key or certificate could not be made or read.
@@ -59,12 +59,12 @@ pub enum PkiError {
     Library(#[from] rcgen::Error),
 }
 
-/// SHA-256 of a certificate: what a client is told to trust.
+/// The SHA-256 hash of a certificate, which clients pin.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Fingerprint([u8; 32]);
 
 impl Fingerprint {
-    /// Of a certificate in DER form.
+    /// Computes the fingerprint of a DER certificate.
     pub fn of(certificate: &CertificateDer<'_>) -> Self {
         let digest = ring::digest::digest(&ring::digest::SHA256, certificate);
         let mut bytes = [0; 32];
@@ -98,20 +98,20 @@ impl FromStr for Fingerprint {
     }
 }
 
-/// Who a server's certificate says it is.
+/// The identity in a server's certificate.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Identity {
     /// The cluster.
     pub cluster: ClusterId,
-    /// Its place in the configuration.
+    /// The server's name in the configuration.
     pub slot: Slot,
-    /// How many certificates that slot had before. The one with the highest number holds the slot.
+    /// How many identities this name had before. The highest generation holds the name.
     pub generation: Generation,
-    /// The disk.
+    /// The ID of the server's data.
     pub server: ServerId,
 }
 
-/// From when until when a certificate is good, in whole seconds.
+/// The validity period of a certificate, in whole seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Validity {
     begins: SystemTime,
@@ -119,10 +119,10 @@ pub struct Validity {
 }
 
 impl Validity {
-    /// Of a certificate in DER form; not verified.
+    /// Reads the period from a DER certificate, without verifying it.
     ///
     /// # Errors
-    /// If it is none.
+    /// The input is not a certificate.
     pub fn of(der: &CertificateDer<'_>) -> Result<Self, PkiError> {
         let (_, certificate) =
             X509Certificate::from_der(der).map_err(|_| PkiError::NotACertificate)?;
@@ -135,7 +135,7 @@ impl Validity {
     }
 
     fn in_certificate(certificate: &X509Certificate<'_>) -> Self {
-        // A date before 1970 is taken for 1970.
+        // Dates before 1970 are clamped to 1970.
         let at = |seconds: i64| {
             SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
         };
@@ -146,17 +146,17 @@ impl Validity {
         }
     }
 
-    /// The first second it is good.
+    /// Returns the first second of the period.
     pub const fn begins(self) -> SystemTime {
         self.begins
     }
 
-    /// The last second it is good.
+    /// Returns the last second of the period.
     pub const fn ends(self) -> SystemTime {
         self.ends
     }
 
-    /// How long it is still good at `now`: zero once it is over.
+    /// Returns the time left at `now`, or zero once expired.
     pub fn left(self, now: SystemTime) -> Duration {
         self.ends.duration_since(now).unwrap_or_default()
     }
@@ -195,7 +195,7 @@ impl Identity {
 
 const SCHEME: &str = "chatty://";
 
-/// The DNS name that every server of a cluster goes by in TLS.
+/// The DNS name that all servers of a cluster use in TLS.
 pub(crate) fn dns_name(cluster: ClusterId) -> String {
     format!("{:032x}.chatty", cluster.bits())
 }
@@ -225,7 +225,7 @@ pub(crate) fn authority_cluster(der: &CertificateDer<'_>) -> Result<ClusterId, P
 pub struct Credentials {
     /// The certificate.
     pub cert_pem: String,
-    /// The private key (PKCS #8): whoever has it is this server.
+    /// The private key (PKCS #8). Anyone who has it can impersonate this server.
     pub key_pem: String,
 }
 
@@ -281,22 +281,22 @@ impl Authority {
         Ok(Self { cluster, cert_pem: cert_pem.to_owned(), cert, key })
     }
 
-    /// The cluster it vouches for.
+    /// Returns the cluster that it issues certificates for.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }
 
-    /// The certificate: public, every server has it.
+    /// Returns the public certificate, which every server has.
     pub fn cert_pem(&self) -> &str {
         &self.cert_pem
     }
 
-    /// The private key: whoever has it can make servers of this cluster.
+    /// Returns the private key. Anyone who has it can create servers of this cluster.
     pub fn key_pem(&self) -> String {
         self.key.serialize_pem()
     }
 
-    /// What clients pin.
+    /// Returns the fingerprint that clients pin.
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(&self.cert)
     }
@@ -351,7 +351,7 @@ impl Authority {
         params.is_ca = IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        // A server dials other servers, and is then the client of TLS.
+        // A server is the TLS client when it dials other servers.
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         let cert = params.signed_by(key, &Issuer::from_ca_cert_der(&self.cert, &self.key)?)?;

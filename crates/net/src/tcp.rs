@@ -1,8 +1,8 @@
-//! A client's way to a server over TCP, for networks that let no UDP through.
+//! A client's connection to a server over TCP, for networks that block UDP.
 //!
-//! The server proves itself as over QUIC, and the bytes are those of the one stream that a client opens
-//! there. What TCP lacks is left to the caller: nobody says that a packet has come, and a server's death
-//! shows as the end of the connection, or not at all.
+//! The server authenticates as it does over QUIC, and the bytes are those of the client's one QUIC
+//! stream. The caller must make up for what TCP lacks: acknowledgements are not visible, and a dead
+//! server shows up as a closed connection or not at all.
 
 use std::io;
 use std::net::SocketAddr;
@@ -21,24 +21,24 @@ use crate::names;
 use crate::outlet::Flushed;
 use crate::tls::{ALPN_CLIENT, ANY_SERVER, Trust};
 
-/// What the system buffers until the other side has it. Little, so that a long request is seen to move (see
-/// [`Flushed::passed`]): 1 Mbit/s at 100 ms.
+/// The socket's send buffer. It is small, so that a long request shows progress (see
+/// [`FlushingSink::chunks_flushed`]): 1 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 16 << 10;
-/// For web pages: the port that such networks let through if they let anything through.
+/// The HTTPS port, which restrictive networks are most likely to allow.
 const HTTPS: u16 = 443;
 
-/// What a server sends.
+/// The receiving half of a connection.
 pub type Incoming = ReadHalf<TlsStream<TcpStream>>;
-/// What goes to a server.
+/// The sending half of a connection.
 pub type Outgoing = Flushed<WriteHalf<TlsStream<TcpStream>>>;
 
 /// Which port of a server is dialled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Port {
-    /// The one that it is known by.
+    /// The port in the server's address.
     Named,
-    /// 443 at the same host. Not on this machine itself: nothing stands in between, and the port is
-    /// another program's.
+    /// Port 443 on the same host. Not used on loopback, where there is no firewall and the port
+    /// belongs to another program.
     Https,
 }
 
@@ -68,7 +68,7 @@ pub async fn dial_name(
 ) -> Result<(Incoming, Outgoing), DialError> {
     let mut addresses = port.of(names::look_up(name).await?);
     for other in others {
-        // A name that no longer exists leads nowhere.
+        // Skip names that no longer resolve.
         addresses.extend(names::look_up(other).await.unwrap_or_default());
     }
     let dial = |address| {
@@ -91,7 +91,7 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoi
         _ => DialError::Tcp { address, reason: error.to_string() },
     };
     let stream = TcpStream::connect(address).await.map_err(no_way)?;
-    // Sent without delay: frames are already put together.
+    // Disable Nagle's algorithm, since frames are already batched.
     stream.set_nodelay(true).map_err(no_way)?;
     SockRef::from(&stream).set_send_buffer_size(SEND_BYTES).map_err(no_way)?;
     let name = ServerName::try_from(ANY_SERVER)
@@ -105,7 +105,7 @@ async fn connect(address: SocketAddr, trust: &Trust) -> Result<(Incoming, Outgoi
     Ok((from, Flushed::new(to)))
 }
 
-/// What a handshake over QUIC would have failed with.
+/// Maps a TLS error to the error that a QUIC handshake would report.
 fn from_tls(address: SocketAddr, error: &io::Error) -> DialError {
     let reason = error.to_string();
     match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {

@@ -1,10 +1,11 @@
-//! TLS 1.3 for both kinds of connection: who must show what. How that is verified stands in `tls/verify.rs`.
+//! TLS 1.3 configuration for peer and client connections. Certificates are verified in
+//! `tls/verify.rs`.
 //!
-//! One server configuration offers both protocols, and asks for a certificate without insisting: a
-//! client has none, and one of a foreign authority is refused inside TLS. That a server *has* one is
-//! checked after the handshake, by the endpoint.
+//! One server configuration offers both protocols and makes the client certificate optional: a
+//! client has none, and TLS rejects one from a foreign authority. The endpoint checks after the
+//! handshake that a server presented one.
 //!
-//! 0-RTT stays off: what it carries can be replayed.
+//! 0-RTT is disabled, because its data can be replayed.
 
 mod verify;
 
@@ -31,45 +32,45 @@ use crate::pki::{
 };
 use verify::{Peers, Pinned, verify_leaf};
 
-/// Between servers; both show a certificate.
+/// The protocol between servers; both present a certificate.
 pub(crate) const ALPN_SERVER: &[u8] = b"chatty-s/1";
-/// From a client to a server; the server shows a certificate.
+/// The protocol from a client to a server; only the server presents a certificate.
 pub(crate) const ALPN_CLIENT: &[u8] = b"chatty-c/1";
 
-/// What a client sends as the name of the server. It knows a fingerprint and no name, so the name
-/// says nothing; the certificate is verified against the name of the authority's own cluster.
+/// The placeholder server name that a client sends, since it only knows a fingerprint. The
+/// certificate is verified against the name of the authority's own cluster.
 pub(crate) const ANY_SERVER: &str = "server.chatty";
 
 /// Why a server's certificate and key cannot be used. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum CredentialsError {
-    /// A file is not what it should be.
+    /// A file has invalid contents.
     #[error(transparent)]
     Pki(#[from] PkiError),
     /// The private key is not PEM, or of a kind that is not known.
     #[error("the private key cannot be read; use the file exactly as chatty wrote it")]
     UnreadableKey,
-    /// The certificate is of one cluster, the authority of another.
+    /// The certificate and the authority belong to different clusters.
     #[error(
         "the certificate belongs to cluster {certificate}, but the authority to {authority}; use the authority \
          of the same cluster"
     )]
     OtherCluster {
-        /// Of the server's certificate.
+        /// The cluster of the server's certificate.
         certificate: ClusterId,
-        /// Of the authority.
+        /// The cluster of the authority.
         authority: ClusterId,
     },
     /// The authority did not sign the certificate.
     #[error("the certificate was not issued by this authority; issue a new one with it")]
     NotSigned,
-    /// The certificate's time is over.
+    /// The certificate has expired.
     #[error("the certificate has expired; issue a new one with the authority")]
     Expired {
-        /// When it was good.
+        /// Its validity period.
         validity: Validity,
     },
-    /// The certificate's time has not begun.
+    /// The certificate is not valid yet.
     #[error("the certificate is not valid yet; is this machine's clock right?")]
     NotYetValid,
     /// The certificate belongs to another key.
@@ -80,14 +81,14 @@ pub enum CredentialsError {
     Tls(Error),
 }
 
-/// What a server endpoint needs from its files, verified.
+/// The verified TLS configuration of a server endpoint.
 pub(crate) struct ServerTls {
     pub(crate) cluster: ClusterId,
     pub(crate) identity: Identity,
     pub(crate) validity: Validity,
     pub(crate) accept: Arc<QuicServerConfig>,
     pub(crate) dial: Arc<QuicClientConfig>,
-    /// What the servers of the cluster go by.
+    /// The DNS name of the cluster's servers.
     pub(crate) name: String,
 }
 
@@ -104,7 +105,7 @@ impl ServerTls {
         let name = dns_name(identity.cluster);
         let server_name = ServerName::try_from(name.clone())
             .map_err(|_| PkiError::NotOfChatty { expected: "server" })?;
-        // A server whose clock is wrong starts all the same, and takes no writes: see `in_time`.
+        // A server with a wrong clock still starts, but accepts no writes: see `check_validity`.
         verify_leaf(&leaf, &roots, &server_name, unix(validity.ends())).map_err(leaf_error)?;
         let key = PrivateKeyDer::from_pem_slice(credentials.key_pem.as_bytes())
             .map_err(|_| CredentialsError::UnreadableKey)?;
@@ -219,7 +220,7 @@ fn dial_config(
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(Arc::new(SingleCertAndKey::from(certified.clone())));
     tls.alpn_protocols = vec![ALPN_SERVER.to_vec()];
-    // A resumed handshake shows no certificate: each link between servers proves itself anew.
+    // A resumed handshake presents no certificate, and every link must authenticate afresh.
     tls.resumption = Resumption::disabled();
     QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)
 }
@@ -237,13 +238,14 @@ fn no_initial_suite(error: quinn::crypto::rustls::NoInitialCipherSuite) -> Crede
     CredentialsError::Tls(Error::General(error.to_string()))
 }
 
-/// Which servers a client trusts: those that show the authority with this fingerprint and a certificate issued by it.
-/// Keep it between dials: it remembers the sessions that make the next handshake cheaper.
+/// The servers that a client trusts: those that present the authority with this fingerprint and a
+/// certificate issued by it. Reuse it between dials, because it caches the sessions that speed up
+/// the next handshake.
 #[derive(Clone)]
 pub struct Trust {
     fingerprint: Fingerprint,
     pub(crate) dial: Arc<QuicClientConfig>,
-    /// For TCP.
+    /// The configuration for TCP.
     pub(crate) plain: Arc<ClientConfig>,
 }
 
@@ -266,13 +268,13 @@ impl Trust {
             .with_no_client_auth();
         tls.alpn_protocols = vec![ALPN_CLIENT.to_vec()];
         let mut plain = tls.clone();
-        // What is remembered of a session over QUIC begins none over TCP.
+        // QUIC session tickets must not be used over TCP.
         plain.resumption = Resumption::disabled();
         let dial = QuicClientConfig::try_from(tls).map(Arc::new).map_err(no_initial_suite)?;
         Ok(Self { fingerprint, dial, plain: Arc::new(plain) })
     }
 
-    /// What is pinned.
+    /// Returns the pinned fingerprint.
     pub fn fingerprint(&self) -> Fingerprint {
         self.fingerprint
     }
@@ -280,7 +282,7 @@ impl Trust {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    //! Ends of a handshake that this crate does not make: what others could send us.
+    //! TLS configurations that this crate never uses itself, to imitate misbehaving peers.
 
     use super::*;
 
@@ -330,7 +332,7 @@ pub(crate) mod tests {
         Arc::new(tls)
     }
 
-    /// Speaks the protocol of servers, and shows nothing.
+    /// A peer that uses the server protocol without a certificate.
     pub(crate) fn peer_without_certificate(fingerprint: Fingerprint) -> Arc<QuicClientConfig> {
         let mut tls = client_builder()
             .unwrap()

@@ -1,27 +1,27 @@
-//! The frames of one connection: cut out of the bytes that come, and written into the messages that go.
+//! Framing for one connection: splits incoming bytes into frames and encodes outgoing ones.
 
 use chatty_core::wire::stream::{self, BadLength, LENGTH_BYTES};
 use chatty_core::wire::{FRAME_BYTES_MAX, Wire};
 
-/// Most bytes of one message to a server; a longer frame goes in several.
+/// The maximum size of one message to a server, in bytes. A longer frame is split.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 64 * 1024;
 
-/// Bytes that came and are not taken yet.
+/// Received bytes that have not been consumed yet.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Frames {
     bytes: Vec<u8>,
-    /// The frames up to here were taken.
+    /// The offset up to which frames were consumed.
     taken: usize,
 }
 
 impl Frames {
-    /// More bytes came.
+    /// Appends received bytes.
     pub(crate) fn add(&mut self, bytes: &[u8]) {
         self.bytes.drain(..std::mem::take(&mut self.taken));
         self.bytes.extend_from_slice(bytes);
     }
 
-    /// The next frame, its kind and its body, if all of it is there.
+    /// The kind and body of the next frame, if it is complete.
     pub(crate) fn next(&mut self) -> Result<Option<(u8, &[u8])>, BadLength> {
         let rest = &self.bytes[self.taken..];
         let Some(length) = stream::whole(rest, FRAME_BYTES_MAX)? else { return Ok(None) };
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_wherever_the_bytes_are_cut() {
+    fn frames_round_trip_at_any_split() {
         let bytes = [frame(&ping(1)).unwrap(), frame(&ping(1 << 40)).unwrap()].concat();
         for cut in 0..=bytes.len() {
             let (head, tail) = bytes.split_at(cut);
@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_taken_is_not_kept() {
+    fn consumed_bytes_are_released() {
         let mut frames = Frames::default();
         for _ in 0..100 {
             frames.add(&frame(&ping(7)).unwrap());

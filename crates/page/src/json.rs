@@ -1,4 +1,5 @@
-//! The JSON that the web app exchanges with the machine: the types of [`chatty_view::model`], and [`Visitor`].
+//! The JSON that the web app exchanges with the state machine: the types of [`chatty_view::model`],
+//! and [`Visitor`].
 //!
 //! `web/src/types.ts` is generated from them. A test checks that it is current, and rewrites it if
 //! `CHATTY_TYPES=write` is set.

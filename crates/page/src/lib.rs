@@ -1,8 +1,10 @@
-//! The view for a web page: [`chatty_view::View`] behind a few functions that JavaScript calls.
+//! The WebAssembly core of the web app: [`chatty_view::View`] behind a few functions that
+//! JavaScript calls.
 //!
-//! Bytes of connections go in, and things to do come out; what is shown and what a person does travel as JSON of
-//! the view's own types: see [`json`]. Sockets, timers and storage are the page's, in
-//! `web/src/session.ts`. All but [`machine`]'s thin cover builds and is tested on any machine.
+//! Bytes from connections go in and commands come out. The display state and user actions are JSON
+//! of the view's own types: see [`json`]. The web app provides sockets, timers and storage, in
+//! `web/src/session.ts`. Everything except the thin wrapper around [`machine`] builds and is tested
+//! on any platform.
 
 #[forbid(unsafe_code)]
 pub mod json;

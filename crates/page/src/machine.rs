@@ -1,7 +1,8 @@
-//! The view as a page drives it: what happened goes in, and [`Machine::poll`] says what to do.
+//! The view as the web app drives it: events go in, and [`Machine::poll`] returns what to do.
 //!
-//! The servers are known here by the addresses of their pages, `https://chat.example.org`, and a connection is a
-//! WebSocket there. A page that nobody sees is woken rarely: see [`Machine::next_deadline`].
+//! Servers are identified here by their web addresses, such as `https://chat.example.org`, and a
+//! connection is a WebSocket to that address. A hidden tab is woken rarely: see
+//! [`Machine::next_deadline`].
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -19,98 +20,99 @@ use crate::frames::{Frames, MESSAGE_BYTES_MAX, frame};
 use crate::json::{Visitor, read};
 use crate::outbox;
 
-/// The room in which somebody lands who is in none.
+/// The room that a user without rooms starts in.
 const LANDING: &str = "lobby";
-/// A newer token is kept this often.
+/// How often a newer token is saved.
 const TOKEN_EVERY: Duration = Duration::from_secs(5);
-/// The view keeps drafts after at most this.
+/// The longest that the view waits before saving drafts.
 const DRAFTS_DUE: Duration = Duration::from_secs(1);
-/// How often a page that nobody sees asks its server for a sign of life. The browser tells at once when the connection
-/// ends; this is for servers that vanish without a word.
+/// How often a hidden tab pings its server. The browser reports a closed connection immediately, so
+/// this only detects servers that vanish silently.
 const HIDDEN_PING: Duration = Duration::from_secs(25);
-/// If something came within this time, the line is there.
+/// The connection counts as alive if anything arrived within this time.
 const PROVEN: Duration = Duration::from_secs(2);
-/// For this long after somebody did something, the timers run as usual, so that he gets his answers.
+/// How long timers run normally after a user action, so that the user gets their responses.
 const ANSWERED: Duration = Duration::from_secs(15);
 
-/// What is sent this soon after connecting is left over from the last connection.
+/// Anything sent this soon after connecting is a resend from the previous connection.
 const RESENDING: Duration = Duration::from_secs(3);
 /// How long a byte takes on the slowest supported link, of 1 KB/s.
 const SLOWEST_BYTE: Duration = Duration::from_millis(1);
 
-/// How a page begins.
+/// The web app's initial state.
 #[derive(Clone, Debug, Default)]
 pub struct Config {
-    /// The addresses of the servers' pages, this one's own first.
+    /// The servers' web addresses, starting with the one that served this page.
     pub pages: Vec<String>,
-    /// Feeds all randomness.
+    /// The only source of randomness.
     pub seed: u64,
-    /// What [`Do::KeepToken`] gave last; empty makes a new guest.
+    /// The last token saved by [`HostCommand::KeepToken`]. An empty token creates a guest account.
     pub token: Vec<u8>,
-    /// What [`Do::KeepDrafts`] gave last.
+    /// The last drafts saved by [`HostCommand::KeepDrafts`].
     pub drafts: Vec<u8>,
-    /// All that [`Do::KeepOutbox`] gave last, here and to pages that are gone. `None`: nothing can be kept.
+    /// The last outboxes saved by [`HostCommand::KeepOutbox`], from this tab and from closed ones.
+    /// `None` if storage is unavailable.
     pub left: Option<Vec<Vec<u8>>>,
-    /// Who opens it.
+    /// Who opened the web app.
     pub visitor: Visitor,
 }
 
-/// What a page does next, in this order.
+/// What the web app must do, in order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Do {
-    /// Open a WebSocket to that page's server, and say `connected` or `disconnected` with this number. Earlier
-    /// ones may still be opening.
+    /// Open a WebSocket to this address and report `connected` or `disconnected` with this number.
+    /// Earlier ones may still be opening.
     Dial(u32, String),
-    /// Send one message there.
+    /// Send one message on this connection.
     Send(u32, Vec<u8>),
-    /// Close it, or stop opening it; nothing more is expected of it.
+    /// Close the connection or cancel the dial. No further events are expected from it.
     HangUp(u32),
-    /// Keep this in the place of the drafts before.
+    /// Replace the saved drafts.
     KeepDrafts(Vec<u8>),
-    /// Keep this in the place of the outbox before, and say `kept` with this number, or `unkept`. It contains all
-    /// that earlier ones did.
+    /// Replace the saved outbox, and report `kept` with this number, or `unkept`. It supersedes all
+    /// earlier versions.
     KeepOutbox(u32, Vec<u8>),
-    /// Keep this in the place of the account's token before.
+    /// Replace the account's saved token.
     KeepToken(Vec<u8>),
     /// Something on the screen has changed.
     Changed,
-    /// Somebody calls, in a conversation that is not seen: a [`chatty_view::Notification`] as JSON.
+    /// A mention in a conversation that is not visible, as a [`chatty_view::Notification`] in JSON.
     Call(String),
-    /// The session is over.
+    /// The session has ended.
     Ended(Over),
 }
 
-/// Why a session is over.
+/// Why a session ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Over {
-    /// The person wanted it.
+    /// The user ended it.
     Goodbye,
-    /// No server would answer otherwise.
+    /// It was rejected for a reason that applies at every server.
     Refused(String),
-    /// The token is of another cluster, which was at this address before.
+    /// The token belongs to another cluster that used this address before.
     Stranger(String),
-    /// The token is worthless now: the account wants its password.
+    /// The token is no longer valid. The user must log in with their password.
     Locked(String),
     /// No account was made, because another one has the name.
     NameTaken(String),
 }
 
-/// See the module.
+/// The web app's state machine. See the module documentation.
 #[derive(Debug)]
 pub struct Machine {
     view: View,
     pages: Vec<String>,
     now: Time,
-    /// The open connections, the newest last, each with the bytes that are no whole frame yet.
+    /// The open connections, newest last, each with its partial frame.
     open: Vec<(u32, Frames)>,
-    /// What is written down, if anything can be.
+    /// The journal, if storage is available.
     outbox: Option<Journal>,
     token: Vec<u8>,
     token_at: Time,
-    /// Until then timers run as usual, even if nobody looks.
+    /// Until when timers run normally even in a hidden tab.
     busy_until: Time,
-    /// When something came last.
+    /// When anything last arrived.
     heard_at: Time,
     /// When the newest connection opened.
     connected_at: Time,
@@ -122,7 +124,7 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// A machine. The first [`Self::timeout`] dials.
+    /// Creates the state machine. The first [`Self::timeout`] dials.
     pub fn new(config: Config) -> Self {
         let Config { pages, seed, token, drafts, left, visitor } = config;
         let journal = left.as_deref().map(outbox::taken_over);
@@ -168,10 +170,10 @@ impl Machine {
         }
     }
 
-    /// The person did something: an [`Action`] as JSON.
+    /// Handles a user's [`Action`], given as JSON.
     ///
     /// # Errors
-    /// It is none.
+    /// The JSON is not a valid action.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), String> {
         let action: Action = read(json).map_err(|error| error.to_string())?;
         let now = self.at(now_ms);
@@ -180,10 +182,10 @@ impl Machine {
         Ok(())
     }
 
-    /// What is on the screen: a [`chatty_view::Snapshot`] for a [`Viewport`], both as JSON.
+    /// Returns the [`chatty_view::Snapshot`] for a [`Viewport`], both as JSON.
     ///
     /// # Errors
-    /// It is no such thing.
+    /// The JSON is not a valid viewport.
     pub fn show(&self, json: &str) -> Result<String, String> {
         let viewport: Viewport = read(json).map_err(|error| error.to_string())?;
         let mut snapshot = self.view.snapshot(&viewport);
@@ -196,33 +198,33 @@ impl Machine {
         serde_json::to_string(&snapshot).map_err(|error| error.to_string())
     }
 
-    /// The person's [`chatty_view::AccountState`] as JSON.
+    /// Returns the user's [`chatty_view::AccountState`] as JSON.
     ///
     /// # Errors
-    /// None that plain data could have.
+    /// Serialization failed, which cannot happen for this data.
     pub fn affairs(&self) -> Result<String, String> {
         serde_json::to_string(self.view.account()).map_err(|error| error.to_string())
     }
 
-    /// What the word before the cursor may become.
+    /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.view.complete(before)
     }
 
-    /// Whether anybody can see this page now.
+    /// Sets whether the tab is visible.
     pub fn sees(&mut self, now_ms: f64, sees: Visibility) {
         let now = self.at(now_ms);
         self.sees = sees;
         self.busy_until = now + ANSWERED;
         self.view.handle(now, view::Input::Visibility(sees));
-        // The connection may have died while nobody looked. On a slow line that still brings something it has not, and
-        // the answer to a question would wait behind all that is coming.
+        // The connection may have died while the tab was hidden. Skip the probe if data is still
+        // arriving, because on a slow link its response would queue behind that data.
         if sees == Visibility::Visible && now.since(self.heard_at) >= PROVEN {
             self.woke(now_ms);
         }
     }
 
-    /// The machine slept, or is in another network: the server is asked at once whether it is still there.
+    /// Probes the server immediately after the computer has slept or changed networks.
     pub fn woke(&mut self, now_ms: f64) {
         let now = self.at(now_ms);
         self.busy_until = now + ANSWERED;
@@ -234,7 +236,7 @@ impl Machine {
         }
     }
 
-    /// A connection is open.
+    /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
         self.busy_until = self.at(now_ms) + ANSWERED;
         (self.connected_at, self.uploading_until) = (self.now, self.now);
@@ -242,14 +244,14 @@ impl Machine {
         self.net(Input::Connected(Conn(conn.into())));
     }
 
-    /// A connection is gone, or came to nothing.
+    /// Reports that a connection has closed or failed to open.
     pub fn disconnected(&mut self, now_ms: f64, conn: u32, why: String) {
         self.at(now_ms);
         self.close(conn);
         self.net(Input::Disconnected(Conn(conn.into()), why));
     }
 
-    /// A message came.
+    /// Handles a WebSocket message.
     pub fn bytes_in(&mut self, now_ms: f64, conn: u32, bytes: &[u8]) {
         self.heard_at = self.at(now_ms);
         if let Some(frames) = self.frames(conn) {
@@ -267,7 +269,7 @@ impl Machine {
                     let item = self.with_pages(item);
                     self.net(Input::Item(Conn(conn.into()), item));
                 }
-                // Of a newer version.
+                // An item from a newer version.
                 Err(DecodeError::Unknown(_)) => {}
                 Err(error @ DecodeError::Malformed(_)) => {
                     self.close(conn);
@@ -278,13 +280,13 @@ impl Machine {
         }
     }
 
-    /// The outbox is kept up to that number.
+    /// Reports that the outbox is saved up to this batch.
     pub fn kept(&mut self, now_ms: f64, batch: u32) {
         self.at(now_ms);
         self.net(Input::Kept(batch.into()));
     }
 
-    /// The outbox cannot be kept any more, and what was is deleted.
+    /// Reports that the outbox can no longer be saved and that the saved copy was deleted.
     pub fn unkept(&mut self, now_ms: f64, why: String) {
         self.at(now_ms);
         self.outbox = None;
@@ -302,8 +304,8 @@ impl Machine {
 
     /// When [`Self::timeout`] is due, in milliseconds of the same clock.
     ///
-    /// While nobody looks and nothing is under way, a server that gave a sign of life is asked for the next one only
-    /// after a long pause: a phone in a pocket should sleep.
+    /// While the tab is hidden and idle, a responsive server is pinged only rarely, so that a phone
+    /// can sleep.
     pub fn next_deadline(&self) -> Option<f64> {
         let at = self.view.next_deadline()?;
         let client = self.view.client();
@@ -317,15 +319,16 @@ impl Machine {
         Some(at.since(Time::default()).as_secs_f64() * 1000.0)
     }
 
-    /// This page may be gone in a moment: drafts are kept at once.
+    /// Saves drafts immediately, because the tab may be about to close.
     ///
-    /// The view keeps them by its clock, so the clock here is put ahead, and stands still until that time has come.
+    /// The view saves them on a timer, so this advances the clock, which then stands still until
+    /// real time catches up.
     pub fn ends(&mut self, now_ms: f64) {
         self.now = self.at(now_ms) + DRAFTS_DUE;
         self.view.handle_timeout(self.now);
     }
 
-    /// The next thing to do.
+    /// Returns the next command for the web app.
     pub fn poll(&mut self) -> Option<Do> {
         while let Some(output) = self.view.poll_output() {
             self.carry_out(output);
@@ -336,7 +339,7 @@ impl Machine {
         self.todo.pop_front()
     }
 
-    /// The moment of a call. If the clock goes back, time stands still here.
+    /// Converts the time of a call. If the clock goes back, time stands still.
     fn at(&mut self, now_ms: f64) -> Time {
         let since = Duration::try_from_secs_f64(now_ms / 1000.0).unwrap_or_default();
         self.now = self.now.max(Time::default() + since);
@@ -381,7 +384,7 @@ impl Machine {
                     self.todo.push_back(Do::KeepOutbox(number(batch), written));
                 }
             }
-            // A new password brings a new token, and the old one is worthless.
+            // A new password issues a new token and invalidates the old one.
             view::Output::Net(Output::Emit(
                 ClientEvent::Attached(_) | ClientEvent::Answered { .. },
             )) => self.keep_token(),
@@ -406,7 +409,7 @@ impl Machine {
         }
     }
 
-    /// Requests that leave together travel in one message, as long as it has room.
+    /// Sends a request. Consecutive requests share a WebSocket message while it has room.
     fn send(&mut self, conn: u32, request: &Request) {
         let Some(frame) = frame(request) else { return };
         if self.now < self.connected_at + RESENDING {
@@ -423,7 +426,8 @@ impl Machine {
         self.todo.extend(messages.map(|message| Do::Send(conn, message.to_vec())));
     }
 
-    /// An unsent message of another account ends a session. If it were kept, it would end all later ones, too.
+    /// Clears the outbox. An unsent message of another account ends the session, and would end all
+    /// later ones if it were kept.
     fn forget_outbox(&mut self) {
         if let Some(journal) = &mut self.outbox {
             *journal = Journal::default();
@@ -440,7 +444,7 @@ impl Machine {
         }
     }
 
-    /// Servers tell the addresses for programs; here they are known by those of their pages.
+    /// Replaces the native addresses in server lists with the corresponding web addresses.
     fn with_pages(&self, item: Item) -> Item {
         let known = |servers: Vec<ServerAddr>| {
             let page = |server: ServerAddr| {
@@ -462,8 +466,8 @@ impl Machine {
         }
     }
 
-    /// The page of the server that programs find at this address, if it is known. If no other page was told yet, and
-    /// this one is on loopback, the address is the same: unless it is configured, a server has its page there.
+    /// The web address of the server at the native address `addr`, if known. If only this page's
+    /// address is known and it is on loopback, the two are equal, since that is a server's default.
     fn page_at(&self, addr: &str) -> Option<String> {
         let is_there = |page: &&String| page.split_once("://").is_some_and(|(_, at)| at == addr);
         if let Some(page) = self.pages.iter().find(is_there) {
@@ -477,22 +481,23 @@ impl Machine {
     }
 }
 
-/// A number that JavaScript has, too. What is counted here never comes near the limit.
+/// Converts a counter to a number that JavaScript can represent. These counters never approach the
+/// limit.
 fn number(n: u64) -> u32 {
     u32::try_from(n).unwrap_or(u32::MAX)
 }
 
-/// The times of a page.
+/// The web app's timeouts.
 fn timing() -> Timing {
     let ms = Duration::from_millis;
     Timing {
-        // A dial begins by asking whether the server takes clients, which costs it next to nothing. So all are asked
-        // nearly at once, and the first to answer gets the only connection.
+        // A dial starts by asking whether the server accepts clients, which is very cheap. So all
+        // servers are asked almost at once, and the first to answer gets the only connection.
         beside: ms(100),
         // A failover must fit into three seconds. Half of this must exceed the one second to which browsers slow the
         // timers of a hidden tab, or the client would blame its own pauses for the silence.
         silence: ms(2250),
-        // After a sleep the radio needs its time, too.
+        // After a sleep, the radio also needs time to wake up.
         probe: ms(1500),
         ..Timing::default()
     }

@@ -1,12 +1,12 @@
-//! Messages that are not safe yet, as a page keeps them: all of them, written anew with each change.
+//! The web app's storage of unreplicated messages, rewritten in full on every change.
 //!
-//! A page's storage takes the new contents of a place whole or not at all, and only few lines ever wait, so nothing is
-//! appended. A page that opens takes over what pages that are gone have left.
+//! Browser storage replaces a value atomically and few messages are ever pending, so nothing is
+//! appended. A new tab takes over the messages of closed tabs.
 
 use chatty_core::client::{Journal, Note};
 
-/// What several pages left, in one journal. What cannot be read is left out, and so is what belongs to another account
-/// than the first.
+/// Merges the journals of several tabs. Unreadable ones are skipped, as are those of a different
+/// account than the first.
 pub(crate) fn taken_over(left: &[Vec<u8>]) -> Journal {
     let mut all = Journal::default();
     let mut nth = 0;
@@ -30,7 +30,7 @@ pub(crate) fn taken_over(left: &[Vec<u8>]) -> Journal {
     all
 }
 
-/// A journal as it is kept.
+/// Encodes a journal for storage.
 pub(crate) fn written(journal: &Journal) -> Vec<u8> {
     Note::encode(&journal.notes())
 }
@@ -57,14 +57,14 @@ mod tests {
     }
 
     #[test]
-    fn what_two_pages_left_is_one_journal_in_which_nothing_is_lost() {
+    fn journals_of_two_tabs_merge_without_loss() {
         let all = taken_over(&[left(1, &["a", "b"]), left(1, &["c"])]);
         assert_eq!(texts(&all), ["a", "b", "c"]);
         assert_eq!(taken_over(&[written(&all)]), all);
     }
 
     #[test]
-    fn what_is_no_journal_or_another_account_s_is_left_out() {
+    fn invalid_or_foreign_journals_are_skipped() {
         let all = taken_over(&[b"\xff".to_vec(), left(1, &["a"]), left(2, &["b"]), vec![]]);
         assert_eq!(texts(&all), ["a"]);
     }

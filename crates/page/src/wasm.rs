@@ -1,7 +1,7 @@
-//! What JavaScript calls: [`crate::machine`], with nothing decided here.
+//! The JavaScript bindings of [`crate::machine`]. They contain no logic.
 //!
-//! Times are milliseconds of `performance.now()`. After each call that brings something, take [`Machine::poll`] until
-//! it is empty, then set a timer for [`Machine::next_deadline`].
+//! Times are milliseconds of `performance.now()`. After each input, drain [`Machine::poll`], then
+//! set a timer for [`Machine::next_deadline`].
 
 use chatty_view::Visibility;
 use js_sys::{Array, JsString, Uint8Array};
@@ -35,16 +35,16 @@ extern "C" {
     fn complain(text: &str);
 }
 
-/// See the module.
+/// The state machine as exported to JavaScript.
 #[wasm_bindgen]
 pub struct Machine(machine::Machine);
 
 #[wasm_bindgen]
 impl Machine {
-    /// See [`Config`]. Without `left` nothing is kept. The visitor is a `Visitor` as JSON.
+    /// See [`Config`]. Without `left`, nothing is saved. `visitor` is a `Visitor` as JSON.
     ///
     /// # Errors
-    /// It is none.
+    /// The JSON is not a valid visitor.
     #[wasm_bindgen(constructor)]
     pub fn new(
         pages: Vec<String>,
@@ -54,83 +54,83 @@ impl Machine {
         left: Option<Vec<Uint8Array>>,
         visitor: &str,
     ) -> Result<Self, JsError> {
-        // A panic ends the machine; let it at least be read.
+        // A panic ends the state machine, so at least log it.
         std::panic::set_hook(Box::new(|panic| complain(&panic.to_string())));
         let left = left.map(|left| left.iter().map(Uint8Array::to_vec).collect());
         let visitor = read(visitor).map_err(|why| JsError::new(&why.to_string()))?;
         Ok(Self(machine::Machine::new(Config { pages, seed, token, drafts, left, visitor })))
     }
 
-    /// The person did something: an `Action` as JSON.
+    /// Handles a user's `Action`, given as JSON.
     ///
     /// # Errors
-    /// It is none.
+    /// The JSON is not a valid action.
     pub fn act(&mut self, now_ms: f64, json: &str) -> Result<(), JsError> {
         self.0.act(now_ms, json).map_err(|why| JsError::new(&why))
     }
 
-    /// A `Snapshot` for a `Viewport`, both as JSON.
+    /// Returns the `Snapshot` for a `Viewport`, both as JSON.
     ///
     /// # Errors
-    /// It is none.
+    /// The JSON is not a valid viewport.
     pub fn show(&self, json: &str) -> Result<String, JsError> {
         self.0.show(json).map_err(|why| JsError::new(&why))
     }
 
-    /// The person's `AccountState` as JSON.
+    /// Returns the user's `AccountState` as JSON.
     ///
     /// # Errors
-    /// None that plain data could have.
+    /// Serialization failed, which cannot happen for this data.
     pub fn affairs(&self) -> Result<String, JsError> {
         self.0.affairs().map_err(|why| JsError::new(&why))
     }
 
-    /// What the word before the cursor may become.
+    /// The completions for the word before the cursor.
     pub fn complete(&self, before: &str) -> Vec<String> {
         self.0.complete(before)
     }
 
-    /// Somebody can see this page from now on.
+    /// Reports that the tab has become visible.
     pub fn seen(&mut self, now_ms: f64) {
         self.0.sees(now_ms, Visibility::Visible);
     }
 
-    /// Nobody can.
+    /// Reports that the tab is hidden.
     pub fn hidden(&mut self, now_ms: f64) {
         self.0.sees(now_ms, Visibility::Hidden);
     }
 
-    /// This computer slept, or is in another network.
+    /// Reports that the computer has slept or changed networks.
     pub fn woke(&mut self, now_ms: f64) {
         self.0.woke(now_ms);
     }
 
-    /// A connection is open.
+    /// Reports that a connection has opened.
     pub fn connected(&mut self, now_ms: f64, conn: u32) {
         self.0.connected(now_ms, conn);
     }
 
-    /// A connection is gone, or came to nothing.
+    /// Reports that a connection has closed or failed to open.
     pub fn disconnected(&mut self, now_ms: f64, conn: u32, why: String) {
         self.0.disconnected(now_ms, conn, why);
     }
 
-    /// A message came.
+    /// Handles a WebSocket message.
     pub fn bytes_in(&mut self, now_ms: f64, conn: u32, bytes: &[u8]) {
         self.0.bytes_in(now_ms, conn, bytes);
     }
 
-    /// The outbox is kept up to that version.
+    /// Reports that the outbox is saved up to this version.
     pub fn kept(&mut self, now_ms: f64, batch: u32) {
         self.0.kept(now_ms, batch);
     }
 
-    /// It cannot be kept any more.
+    /// Reports that the outbox can no longer be saved.
     pub fn unkept(&mut self, now_ms: f64, why: String) {
         self.0.unkept(now_ms, why);
     }
 
-    /// The time of [`Self::next_deadline`] has come.
+    /// Fires the timers that are due at [`Self::next_deadline`].
     pub fn timeout(&mut self, now_ms: f64) {
         self.0.timeout(now_ms);
     }
@@ -140,12 +140,12 @@ impl Machine {
         self.0.next_deadline()
     }
 
-    /// This page may be gone in a moment.
+    /// Reports that the tab may be about to close.
     pub fn ends(&mut self, now_ms: f64) {
         self.0.ends(now_ms);
     }
 
-    /// What to do next.
+    /// Returns the next command for the web app.
     pub fn poll(&mut self) -> Option<Step> {
         let bytes = |bytes: Vec<u8>| JsValue::from(Uint8Array::from(bytes.as_slice()));
         let (what, with): (&str, Vec<JsValue>) = match self.0.poll()? {

@@ -16,13 +16,13 @@ use chatty_core::store::{Batch, Entry, Store};
 use chatty_core::time::Hlc;
 use chatty_server::store::FjallStore;
 
-/// The server's.
+/// The same allocator as the server's.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Servers whose logs are written.
 const LOGS: usize = 3;
-/// Messages in a batch of the filling.
+/// Messages per batch while filling the store.
 const FILL_BATCH: usize = 1000;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {

@@ -1,5 +1,5 @@
-//! Starting the same program again in this process. After damage was found, this mends the database with nothing left
-//! of the old run. The process keeps its id, so nobody who watches it sees it end.
+//! Re-executes the program after database damage was found, so that the repair starts with no state
+//! from the old run. The process keeps its ID, so a supervisor does not see it exit.
 
 use std::io;
 use std::os::unix::process::CommandExt as _;
@@ -10,14 +10,14 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use crate::logging;
 use crate::run::RunError;
 
-/// Counts the starts after damage, and when the last was: "2 1700000000".
+/// The environment variable with the number of restarts and the time of the last: "2 1700000000".
 const COUNT: &str = "CHATTY_MENDED";
-/// With this many within [`WINDOW`], the disk itself is at fault.
+/// More restarts than this within [`WINDOW`] mean that the disk is failing.
 const MOST: u32 = 3;
-/// See [`MOST`].
+/// See [`RESTARTS_MAX`].
 const WINDOW: Duration = Duration::from_secs(600);
 
-/// Starts the program again. Returns only if that is impossible or of no use.
+/// Re-executes the program. Returns only if that is impossible or pointless.
 pub(crate) fn start(damage: String) -> RunError {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
     let before = std::env::var(COUNT).unwrap_or_default();
@@ -39,12 +39,13 @@ pub(crate) fn start(damage: String) -> RunError {
     RunError::Damaged(damage)
 }
 
-/// The file of this program, given where it was. An upgrade has taken it away from there, but the kernel still has it.
+/// Returns the path of this executable. If an upgrade replaced the file, the kernel still provides
+/// the old one.
 fn program(was: io::Result<PathBuf>) -> PathBuf {
     was.ok().filter(|file| file.exists()).unwrap_or_else(|| "/proc/self/exe".into())
 }
 
-/// Which start after damage this is, given the note of the last one.
+/// Returns the number of this restart, given the variable's previous value.
 fn next(before: &str, now: u64) -> u32 {
     let parse = |note: &str| {
         let (count, at) = note.split_once(' ')?;
@@ -61,16 +62,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_program_that_was_replaced_while_it_ran_is_still_found() {
+    fn replaced_executable_is_still_found() {
         let here = std::env::current_exe().unwrap();
         assert_eq!(program(Ok(here.clone())), here);
-        // So the kernel names it then.
+        // This is how the kernel names a deleted executable.
         let replaced = program(Ok(format!("{} (deleted)", here.display()).into()));
         assert_eq!(replaced.canonicalize().unwrap(), here.canonicalize().unwrap());
     }
 
     #[test]
-    fn only_starts_soon_after_each_other_are_counted_together() {
+    fn only_restarts_within_the_window_add_up() {
         assert_eq!(next("", 5000), 1);
         assert_eq!(next("1 4900", 5000), 2);
         assert_eq!(next("3 4900", 5000), 4);

@@ -1,9 +1,8 @@
-//! The certificate of a running server: read again when its files change, with a warning before it ends.
+//! Reloads the certificate of a running server when its files change, and warns before it expires.
+//! The web app's certificate is handled in the same way.
 //!
-//! The page has a certificate of its own, which is read again in the same way.
-//!
-//! New connections use the new certificate at once. A link proves itself only when it is made, so
-//! the links are dialled anew, one after the other; clients notice nothing.
+//! New connections use the new certificate immediately. A link authenticates only when it is
+//! established, so the links are redialled one at a time. Clients notice nothing.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,23 +20,23 @@ use crate::gateway::web::Certificates;
 use crate::inbox::{Doors, Event};
 use crate::wall::unix_ms;
 
-/// The files are looked at this often; after a renewal one link is dialled anew at each look.
+/// How often the files are checked. After a renewal, one link is redialled per check.
 const LOOK: Duration = Duration::from_secs(5);
-/// With less than this left the log warns…
+/// With less validity left than this, a warning is logged.
 const WARN_BELOW: Duration = Duration::from_hours(30 * 24);
-/// … and with less than this it is an error.
+/// With less validity left than this, an error is logged.
 const ERROR_BELOW: Duration = Duration::from_hours(7 * 24);
 /// The same alert is repeated after this.
 const AGAIN: Duration = Duration::from_hours(24);
 
-/// Takes the certificate anew. Clones are the same.
+/// Reloads the certificates. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct Renewer {
     config: Arc<Config>,
     endpoint: Endpoint,
     page: Certificates,
     doors: Doors,
-    /// Diallers, each told by its bell to dial although it is linked.
+    /// For each peer, a signal that makes its dialler reconnect although it is linked.
     bells: Arc<[(Slot, Arc<Notify>)]>,
     state: Arc<Mutex<State>>,
 }
@@ -45,7 +44,7 @@ pub(crate) struct Renewer {
 struct State {
     shown: Files,
     validity: Validity,
-    /// Links that still show the old certificate.
+    /// Links that still use the old certificate.
     to_redial: VecDeque<Slot>,
 }
 
@@ -68,7 +67,7 @@ impl Files {
 }
 
 impl Renewer {
-    /// Of a server that shows its certificates in these two places.
+    /// Creates the reloader for a server's QUIC endpoint and web listener.
     pub(crate) fn new(
         config: Config,
         (endpoint, page): (Endpoint, Certificates),
@@ -89,7 +88,7 @@ impl Renewer {
         }
     }
 
-    /// What the server was started with.
+    /// Returns the configuration that the server was started with.
     pub(crate) fn config(&self) -> Arc<Config> {
         self.config.clone()
     }
@@ -98,10 +97,10 @@ impl Renewer {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes the files as they are now; tells what came of it.
+    /// Reloads the files and describes the outcome.
     pub(crate) async fn reload_now(&self) -> Result<String, String> {
         let this = self.clone();
-        // It reads files.
+        // Reading files blocks.
         let done = tokio::task::spawn_blocking(move || this.reload()).await;
         done.unwrap_or_else(|panic| Err(format!("internal error: {panic}")))
     }
@@ -115,7 +114,7 @@ impl Renewer {
         }
     }
 
-    /// That of the cluster.
+    /// Reloads the cluster certificate.
     fn reload_own(&self) -> Result<String, String> {
         let proof = credentials::load(&self.config).map_err(|error| error.to_string())?;
         let files = Files::of(&proof);
@@ -138,7 +137,7 @@ impl Renewer {
         Ok(what)
     }
 
-    /// Looks at the files and at the calendar until the server stops.
+    /// Checks the files and the expiry dates until the server stops.
     pub(crate) async fn run(self) {
         let (mut alarm, mut page_alarm) = (Alarm::default(), Alarm::default());
         let (mut failed, mut times) = (String::new(), 0_u32);
@@ -158,7 +157,8 @@ impl Renewer {
             let why = self.reload_now().await.err().unwrap_or_default();
             times = if why == failed { times.saturating_add(1) } else { 1 };
             failed = why;
-            // Files that are written one after the other fit again at the next look.
+            // Files that are replaced one after the other match again by the next check, so only
+            // warn the second time.
             if !failed.is_empty() && times == 2 {
                 tracing::warn!("{failed}");
             }
@@ -193,7 +193,7 @@ enum Alert {
     Soon,
     Now,
     Over,
-    /// Its time has not begun: the clock is wrong.
+    /// The certificate is not valid yet, so the clock is wrong.
     Early,
 }
 
@@ -212,7 +212,8 @@ impl Alert {
         }
     }
 
-    /// The same of the page's certificate, by its whole time. Programs renew such ones while a third of it is left.
+    /// The alert for the web app's certificate, relative to its lifetime. ACME clients renew when a
+    /// third of it is left.
     fn of_page(left: Duration, whole: Duration) -> Option<Self> {
         if left.is_zero() { Some(Self::Over) } else { (left < whole / 5).then_some(Self::Soon) }
     }
@@ -247,7 +248,7 @@ impl Alert {
     }
 }
 
-/// Says each alert once, and again every day.
+/// Reports each alert once, and then daily.
 #[derive(Debug, Default)]
 struct Alarm {
     said: Option<(Alert, Duration)>,
@@ -274,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_is_told_of_daily_from_30_days_on_and_as_an_error_from_7() {
+    fn expiry_warns_daily_from_30_days_and_errors_from_7() {
         let mut alarm = Alarm::default();
         let mut said = Vec::new();
         for hour in 0..24 * 95 {
@@ -290,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_is_told_of_once_nobody_has_renewed_its_certificate_in_time() {
+    fn web_certificate_warns_once_renewal_is_overdue() {
         let told = |left| Alert::of_page(days(left), days(90));
         let (soon, over) = (Some(Alert::Soon), Some(Alert::Over));
         assert_eq!([30, 18, 17, 0].map(told), [None, None, soon, over]);

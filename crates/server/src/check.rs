@@ -1,4 +1,4 @@
-//! Would this server start? Everything that a start looks at, and nothing changed.
+//! `chatty-server check`: runs all startup checks without changing anything.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -16,24 +16,24 @@ use crate::gateway::web;
 /// Why a server would not start.
 #[derive(Debug, thiserror::Error)]
 pub enum CheckError {
-    /// The configuration.
+    /// The configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
-    /// The files that say who it is.
+    /// The credential files are unusable.
     #[error(transparent)]
     Proof(#[from] ProofError),
-    /// The port, or the certificate.
+    /// The port or the certificate is unusable.
     #[error("{}: {source}", file.display())]
     Bind {
-        /// The configuration or the certificate.
+        /// The file at fault.
         file: PathBuf,
-        /// What is wrong.
+        /// The underlying error.
         source: BindError,
     },
-    /// The data folder.
+    /// The data folder is unusable.
     #[error(transparent)]
     DataDir(#[from] DataDirError),
-    /// The async runtime.
+    /// The async runtime could not start.
     #[error("cannot create threads or timers: {0}")]
     Runtime(std::io::Error),
 }
@@ -62,7 +62,7 @@ pub fn check(file: &std::path::Path) -> Result<(Config, Proof), CheckError> {
         .enable_all()
         .build()
         .map_err(CheckError::Runtime)?;
-    // A server that does not say where it listens is taken to have the port.
+    // If the running server does not report its address, assume that it holds the port.
     let is_own = |listens: Option<SocketAddr>| {
         listens.is_none_or(|address| address.port() == config.listen.port())
     };
@@ -74,7 +74,7 @@ pub fn check(file: &std::path::Path) -> Result<(Config, Proof), CheckError> {
         }
         bound => bound?,
     }
-    // It would start, and take no writes: better to know it before.
+    // The server would start but accept no writes, so report it now.
     in_time(proof.validity, SystemTime::now()).map_err(|error| CheckError::Bind {
         file: config.certificate.clone(),
         source: BindError::Credentials(error),
@@ -82,10 +82,10 @@ pub fn check(file: &std::path::Path) -> Result<(Config, Proof), CheckError> {
     Ok((config, proof))
 }
 
-/// What keeps people from the page of a server whose configuration is good, in words. It starts all the same.
+/// Describes what would keep people from using the web app. These problems do not prevent a start.
 #[must_use]
 pub fn page(config: &Config) -> Vec<String> {
-    // Its own ports are taken while it runs.
+    // A running server occupies its own ports.
     let is_running = matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
     let taken = |address: &SocketAddr| {
         let error = web::bind(*address, &config.web.listen).err().filter(|_| !is_running)?;
@@ -95,7 +95,8 @@ pub fn page(config: &Config) -> Vec<String> {
     lost.chain(web::distrust(&config.web)).chain(shut_out(config)).collect()
 }
 
-/// Whom the page turns away. A page that the whole world can open has no guests unless the configuration says so.
+/// Returns a notice if the web app refuses guests, which is the default when it is publicly
+/// reachable.
 fn shut_out(config: &Config) -> Option<String> {
     let is_shut = !config.web.listen.is_empty() && config.web.guests == Guests::Refused;
     let why = "only people with an account or an invitation can join; set guests = \"yes\" in [web] to let \
@@ -103,8 +104,8 @@ fn shut_out(config: &Config) -> Option<String> {
     is_shut.then(|| why.to_owned())
 }
 
-/// Whether the server listens at all in the address family in which the others look for it. A start does not ask this:
-/// such a server still has the links that it dialled itself.
+/// Checks that the server listens in the address family that the others dial. A start skips this
+/// check, because such a server still has the links that it dials itself.
 fn check_address(config: &Config) -> Result<(), ConfigError> {
     let listen = config.listen;
     match config.address().parse::<SocketAddr>() {
@@ -118,7 +119,7 @@ fn check_address(config: &Config) -> Result<(), ConfigError> {
                 listen.port()
             ),
         }),
-        // Of a name that is found out when it is dialled.
+        // A host name is only resolved when it is dialled.
         _ => Ok(()),
     }
 }
@@ -136,7 +137,7 @@ pub(crate) fn bind(config: &Config, proof: &Proof) -> Result<Endpoint, CheckErro
         reset_secret: proof.reset_secret,
     };
     let endpoint = Endpoint::server(endpoint).map_err(|source| {
-        // The certificate itself was read before.
+        // The certificate itself was already parsed.
         let file = match source {
             BindError::Credentials(CredentialsError::UnreadableKey) => config.key.clone(),
             BindError::Credentials(CredentialsError::Pki(_)) => config.authority.clone(),

@@ -1,4 +1,4 @@
-//! The command line: what each command prints, and which exit code it ends with.
+//! The command line: arguments, output and exit codes.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -248,7 +248,7 @@ fn named(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), addr.to_owned()))
 }
 
-/// Reads the arguments, does what they say, prints what came of it.
+/// Parses the arguments, runs the command and prints the result.
 pub fn main() -> ExitCode {
     let done = match Cli::parse().command {
         Command::Init(args) => init(args),
@@ -299,12 +299,13 @@ fn init(args: Init) -> Done {
         made += &format!("{} at {}: {}\n", server.name, server.addr, config.display());
     }
     let said = say(made + &cluster.url());
-    // For a person: programs read standard output, of which the URL is the last line.
+    // This goes to standard error, because scripts expect the URL as the last line of standard
+    // output.
     let program = std::env::args_os().next().unwrap_or_else(|| "chatty-server".into());
     tell(format!("\n{}", init::next(&cluster, Path::new(&program))));
-    // Not on standard output: what goes through a pipe may stay somewhere.
+    // The link is secret, and piped standard output may be stored somewhere.
     cluster.tell_owner_link(&mut std::io::stderr());
-    // Not before: the link is told this once.
+    // Report a write error only now, because the link is printed just once.
     Ok(said?)
 }
 
@@ -374,7 +375,7 @@ fn ask_any(
     for config in configs {
         let config = match config::load(&config) {
             Ok(config) => config,
-            // The folder of a server on another machine may be gone from here.
+            // The folder of a server on another machine may have been removed here.
             Err(error) => {
                 why = error.to_string();
                 continue;
@@ -412,7 +413,7 @@ fn reload(config: &Path) -> Done {
 fn drain(config: &Path, limit: Duration, otherwise: Otherwise) -> Done {
     let config = config::load(config)?;
     let done = control::drain(&config, limit, otherwise, |line| {
-        // It goes on without: the last word tells what came of it.
+        // The drain continues if progress cannot be printed; the final line reports the outcome.
         let _ = say(format!("{}: {line}", config.name));
     })?;
     Ok(say(format!("{}: stopped: {done}", config.name))?)

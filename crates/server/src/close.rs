@@ -1,32 +1,32 @@
-//! Why this server closes a connection, as a number for the other side; a text goes with it.
-//! `chatty_net` has the numbers below 16.
+//! The application error codes with which this server closes connections. Codes below 16 belong to
+//! `chatty_net`.
 
 use chatty_net::Connection;
 use quinn::VarInt;
 
-/// Two servers have one link; this one is the other.
+/// The two servers are already linked by another connection.
 pub const DUPLICATE: u32 = 16;
-/// This server does not link with that one.
+/// This server refuses to link with the peer.
 pub const REFUSED: u32 = 17;
-/// The other side broke the protocol.
+/// The other side violated the protocol.
 pub const PROTOCOL: u32 = 18;
-/// There was nothing more to say.
+/// A normal close.
 pub const DONE: u32 = 19;
 /// Too many connections; try another server.
 pub const FULL: u32 = 20;
 
-/// Another run of the same disk is linked and answers.
+/// Another run with the same server ID is linked and responding.
 pub const DUPLICATE_DISK: u32 = 21;
 
-/// The servers' configurations do not fit each other.
+/// The servers' configurations are incompatible.
 pub const CONFIGURED: u32 = 22;
 
 /// How a connection ended.
 #[derive(Debug)]
 pub(crate) struct Lost {
-    /// The other side's number, if it closed it.
+    /// The remote close code, if the other side closed the connection.
     pub(crate) code: Option<u32>,
-    /// In words for a log.
+    /// A description for the log.
     pub(crate) why: String,
 }
 
@@ -42,7 +42,7 @@ impl Lost {
     }
 }
 
-/// How a reason begins that the other side gave.
+/// The prefix of a reason that the other side gave.
 pub(crate) const BY_THE_OTHER_SIDE: &str = "closed by the other side: ";
 
 /// Closes a connection. If it is closed already, the first reason stands.
@@ -52,7 +52,7 @@ pub(crate) fn close(connection: &Connection, code: u32, why: &str) {
     }
 }
 
-/// Why a connection ended, in words for a log.
+/// Describes why a connection ended, for the log.
 pub(crate) fn reason(error: &chatty_net::ConnectionError) -> String {
     match error {
         chatty_net::ConnectionError::ApplicationClosed(close) => {

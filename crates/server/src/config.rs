@@ -1,7 +1,7 @@
-//! The file that a server is started with.
+//! The server's configuration file, `server.toml`.
 //!
-//! The file that `init` writes explains every key (`template`). A mistake is reported in one line with the file, the
-//! line, the key and what would be right (`keys`).
+//! The file that `init` writes documents every key (`template`). An error is one line with the
+//! file, the line, the key and how to fix it (`reader`).
 
 mod duplicate;
 mod keys;
@@ -36,23 +36,23 @@ pub use web::{Certificate, Guests, Web};
 /// The most servers that a mesh may have.
 pub const SERVERS_MAX: usize = 64;
 
-/// Default for how often rooms are checked for messages that are no longer kept.
+/// The default interval between checks for expired messages.
 const CHECK_SECONDS: u64 = 3600;
 
-/// Default for the MiB left free on the volume: enough for the database to write out what it holds in memory, and to
-/// merge its largest tables.
+/// The default free space to keep on the volume, in MiB: enough for the database to flush its
+/// memtables and compact its largest tables.
 const DISK_RESERVE_MIB: u64 = 256;
 
-/// Default for the most clients at the same time from one address: a quarter of all.
+/// The default limit of concurrent clients from one address: a quarter of the total.
 const ADDRESS_SESSIONS: usize = 5000;
 
-/// Default for how long the loop may stand still.
+/// The default time for which the event loop may stall.
 const WATCHDOG: Duration = Duration::from_secs(30);
 
-/// The least that may be set, in KiB, for what waits for a client, a server or the disk: a few of the longest messages.
+/// The minimum size of the client, peer and disk queues in KiB: a few of the longest messages.
 const QUEUE_KIB_MIN: u64 = 64;
 
-/// The keys outside of sections, and the sections.
+/// The top-level keys and sections.
 const KEYS: [&str; 14] = [
     "name",
     "listen",
@@ -91,16 +91,16 @@ const LIMITS: [&str; 19] = [
     "settled_seconds",
 ];
 
-/// What a server is started with.
+/// A server's configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// The file it was read from.
     pub file: PathBuf,
-    /// This server's slot.
+    /// This server's name.
     pub name: Slot,
     /// The UDP address for peers and clients.
     pub listen: SocketAddr,
-    /// The folder of the data.
+    /// The data folder.
     pub data: PathBuf,
     /// The server's certificate.
     pub certificate: PathBuf,
@@ -114,86 +114,88 @@ pub struct Config {
     pub servers: Vec<ServerAddr>,
     /// How many links push each log to this server.
     pub feeds: Feeds,
-    /// Whether people without an account may come in with a program.
+    /// Whether people without an account may join with a native client.
     pub guests: Guests,
-    /// The page, and how it is reached.
+    /// The web app and its listeners.
     pub web: Web,
-    /// Bounds.
+    /// Resource limits.
     pub limits: Limits,
-    /// The most clients at the same time from one address. For IPv6, from one network of 64 bits.
+    /// The maximum number of concurrent clients from one address (for IPv6, one /64 network).
     pub address_sessions: usize,
-    /// Bytes of the data's volume that are left free: below that, no writes are taken.
+    /// The free bytes to keep on the data volume. Below that, writes are refused.
     pub disk_reserve: u64,
     /// How long rooms without a policy of their own keep their messages.
     pub retention: Retention,
-    /// How often rooms are checked for what is not kept any longer.
+    /// How often rooms are checked for expired messages.
     pub floor_period: Duration,
-    /// How long a client must have been here before it may be asked to move to an emptier server; zero: never.
+    /// How long a client must be connected before it can be asked to move to a less loaded server.
+    /// Zero disables this.
     pub settled: Duration,
-    /// How long the loop may stand still.
+    /// How long the event loop may stall.
     pub watchdog: Duration,
-    /// What is logged, and how.
+    /// The log settings.
     pub log: LogConfig,
 }
 
 impl Config {
-    /// Who the servers are. A running server asks this, not `servers`, from which it is made.
+    /// Returns the cluster's members. A running server uses this rather than `servers`, from which
+    /// it is derived.
     pub fn members(&self) -> Members {
         Members { me: self.name.clone(), all: self.servers.clone() }
     }
 
-    /// Where the others find this server.
+    /// Returns the address at which the others reach this server.
     pub fn address(&self) -> &str {
         let own = self.servers.iter().find(|server| server.name == self.name);
         own.map_or("", |server| &server.addr)
     }
 }
 
-/// What is logged, and how.
+/// The log settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogConfig {
     /// A filter as `tracing-subscriber` reads it.
     pub level: String,
-    /// How a line looks.
+    /// The output format.
     pub format: LogFormat,
 }
 
-/// How a line of the log looks.
+/// The format of log lines.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Human,
-    /// An object a line.
+    /// One JSON object per line.
     Json,
 }
 
-/// Why a configuration is refused. Nothing was touched.
+/// Why a configuration was rejected. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The text is no TOML.
+    /// The file is not valid TOML.
     #[error("{}, line {line} ({text:?}): {what}", file.display())]
     Parse {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Where in it.
+        /// The line number.
         line: usize,
-        /// What stands there.
+        /// The text of that line.
         text: String,
         /// What is wrong.
         what: String,
     },
-    /// A key is unknown, is missing, or has a value that cannot be.
+    /// A key is unknown, missing or has an invalid value.
     #[error("{}{}: {key}: {what}", file.display(), on_line(*line))]
     Value {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Where in it, if there is a line to look at.
+        /// The line number, if the error has one.
         line: Option<usize>,
-        /// Which key.
+        /// The key.
         key: String,
         /// What is wrong and what to do.
         what: String,
@@ -204,7 +206,7 @@ fn on_line(line: Option<usize>) -> String {
     line.map_or(String::new(), |line| format!(", line {line}"))
 }
 
-/// A server of the list, as files name it.
+/// A server list entry as it is written in files.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RawServer {
@@ -220,7 +222,7 @@ pub fn load(file: &Path) -> Result<Config, ConfigError> {
     parse(file, &files::read(file)?)
 }
 
-/// Reads a file of ours, with an error that shows the line.
+/// Parses one of our TOML files, with an error that shows the offending line.
 pub(crate) fn from_toml<T: serde::de::DeserializeOwned>(
     file: &Path,
     text: &str,
@@ -296,7 +298,7 @@ pub fn parse(file: &Path, text: &str) -> Result<Config, ConfigError> {
     };
     let address_sessions = given.number("address_sessions", 1, ADDRESS_SESSIONS)?;
     let disk_reserve = given.number("disk_reserve_mib", 0, DISK_RESERVE_MIB)?;
-    // Shorter, and the server would end at once.
+    // With a shorter limit the watchdog would fire immediately.
     let watchdog = seconds(&mut given, "watchdog_seconds", 1, WATCHDOG)?;
     let settled = seconds(&mut given, "settled_seconds", 0, Timing::default().settled)?;
 
@@ -415,15 +417,15 @@ fn servers_of(
     Err(wrong(None, what))
 }
 
-/// Why a list of servers cannot be.
+/// Why a server list is invalid.
 pub(crate) struct WrongServers {
-    /// Which of them is wrong, counted from 0; `None` if it is the list.
+    /// The index of the invalid entry, or `None` if the list as a whole is invalid.
     pub(crate) at: Option<usize>,
     /// What is wrong.
     pub(crate) what: String,
 }
 
-/// A list of servers, or what is wrong with it.
+/// Validates a server list.
 pub(crate) fn servers(raw: &[RawServer]) -> Result<Vec<ServerAddr>, WrongServers> {
     if raw.is_empty() || raw.len() > SERVERS_MAX {
         let what = format!("a cluster has 1 to {SERVERS_MAX} servers, not {}", raw.len());

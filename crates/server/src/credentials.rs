@@ -1,4 +1,4 @@
-//! The files that say who a server is, read and compared with its configuration.
+//! Loads the files that identify a server, and checks them against its configuration.
 
 use std::path::PathBuf;
 
@@ -13,12 +13,12 @@ use rustls::pki_types::pem::PemObject;
 use crate::config::Config;
 use crate::files::{self, FileError};
 
-/// What a server proves itself with.
+/// A server's certificate, keys and derived secrets.
 #[derive(Debug)]
 pub struct Proof {
-    /// Who the certificate says it is.
+    /// The identity in the certificate.
     pub identity: Identity,
-    /// When that is good.
+    /// The certificate's validity period.
     pub validity: Validity,
     /// The certificate and its key.
     pub credentials: Credentials,
@@ -26,59 +26,60 @@ pub struct Proof {
     pub authority_pem: String,
     /// The key of the session tokens.
     pub token_key: TokenKey,
-    /// Whose that key is; `None` if an older version wrote the file.
+    /// The cluster of that key, or `None` if an older version wrote the file.
     pub token_key_of: Option<ClusterId>,
-    /// Of the slot: with it connections of an earlier process are ended at once.
+    /// The secret for QUIC stateless resets, which end an earlier process's connections
+    /// immediately. It is specific to the server name.
     pub reset_secret: [u8; 32],
-    /// Of the cluster: with it links to its page `/live` are signed.
+    /// The cluster-wide secret that signs links to the `/live` dashboard.
     pub live_secret: [u8; 32],
 }
 
 /// Why the files cannot be used. Nothing was touched.
 #[derive(Debug, thiserror::Error)]
 pub enum ProofError {
-    /// One is missing or cannot be read.
+    /// A file is missing or unreadable.
     #[error(transparent)]
     File(#[from] FileError),
     /// The certificate cannot be read.
     #[error("{}: {source}", file.display())]
     Certificate {
-        /// Which file.
+        /// The file.
         file: PathBuf,
         /// What is wrong.
         source: CredentialsError,
     },
-    /// The certificate is of another slot.
+    /// The certificate was issued for another server name.
     #[error(
         "{}: the certificate belongs to server {of}, but the configuration to {name}; copy both from the same \
          folder of the cluster", file.display()
     )]
     OtherSlot {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Whose it is.
+        /// The name in the certificate.
         of: Slot,
-        /// Who the server is.
+        /// The name in the configuration.
         name: Slot,
     },
-    /// The token key is no key.
+    /// The token key is malformed.
     #[error("{}: a token key is 64 hexadecimal digits; copy it from another server", file.display())]
     TokenKey {
-        /// Which file.
+        /// The file.
         file: PathBuf,
     },
-    /// The token key is of another cluster.
+    /// The token key belongs to another cluster.
     #[error(
         "{}: the token key belongs to cluster {of}, but the certificate to {cluster}; copy it from another \
          server of this cluster",
         file.display()
     )]
     OtherTokenKey {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Whose it is.
+        /// The key's cluster.
         of: ClusterId,
-        /// Whose the certificate is.
+        /// The certificate's cluster.
         cluster: ClusterId,
     },
 }
@@ -101,12 +102,12 @@ pub fn load(config: &Config) -> Result<Proof, ProofError> {
     let text = files::read(&config.token_key)?;
     let (token_key_of, token_key) = parse_token_key(&text)
         .ok_or_else(|| ProofError::TokenKey { file: config.token_key.clone() })?;
-    // Not from the server's own key: that changes when its data is gone. Even then the new process must be able to tell
-    // clients of the old one that their connections are gone.
+    // Not derived from the server's own key, which changes when its data is lost. Even then, the
+    // new process must be able to reset the old one's connections.
     let material = format!("{text}\n{}", identity.slot);
     let reset_secret =
         blake3::derive_key("chatty 1 stateless reset of a slot", material.as_bytes());
-    // The key stands last; what stands before it older files lack.
+    // The key comes last; older files lack the line before it.
     let key_text = text.split_whitespace().next_back().unwrap_or_default();
     let live_secret = blake3::derive_key("chatty 1 links to the live page", key_text.as_bytes());
     let credentials = Credentials { cert_pem, key_pem };
@@ -140,22 +141,22 @@ impl Proof {
     }
 }
 
-/// Who a certificate says it is of; not verified.
+/// Reads the identity from a certificate without verifying it.
 pub(crate) fn identity_of(pem: &str) -> Result<(Identity, Validity), CredentialsError> {
     let leaf =
         CertificateDer::from_pem_slice(pem.as_bytes()).map_err(|_| PkiError::NotACertificate)?;
     Ok(Identity::from_certificate(&leaf)?)
 }
 
-/// How a cluster's token key is kept: whose it is, and the key. Older versions wrote no first line, so a file without
-/// it may be of any cluster.
+/// Formats a token key file: the cluster, then the key. Older versions wrote no first line, so a
+/// file without it may belong to any cluster.
 pub(crate) fn token_key_text(cluster: ClusterId, hex_key: &str) -> String {
     format!("{TOKEN_KEY_OF}{cluster}\n{hex_key}\n")
 }
 
 const TOKEN_KEY_OF: &str = "cluster ";
 
-/// What the text of a token key's file says: whose it is, and the key.
+/// Parses a token key file into its cluster and key.
 pub fn parse_token_key(text: &str) -> Option<(Option<ClusterId>, TokenKey)> {
     let text = text.trim();
     let (cluster, text) = match text.strip_prefix(TOKEN_KEY_OF) {
@@ -174,7 +175,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_key_is_64_hexadecimal_digits_and_nothing_else() {
+    fn token_key_is_exactly_64_hex_digits() {
         let key = parse_token_key(&format!("{}ff\n", "01".repeat(31)));
         let mut bytes = [1; 32];
         bytes[31] = 255;
@@ -189,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_key_says_whose_it_is() {
+    fn token_key_file_names_its_cluster() {
         let text = token_key_text(ClusterId::new(9), &"00".repeat(32));
         let key = TokenKey::new([0; 32]);
         assert_eq!(parse_token_key(&text), Some((Some(ClusterId::new(9)), key)));

@@ -1,7 +1,8 @@
-//! A server's data folder: one process at a time, one disk identity for good.
+//! A server's data folder. One process uses it at a time, and it permanently belongs to one server
+//! ID.
 //!
-//! `lock` is held while a server runs, `identity.toml` says whose data this is and in which
-//! layout, `db` is the database. All are made at the first start.
+//! `lock` is held while a server runs, `identity.toml` records the owner and the layout version,
+//! and `db` is the database. All are created at the first start.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -24,10 +25,10 @@ pub enum DataDirError {
     /// Another process uses it.
     #[error("{}: another process uses this data folder; is the server running already?", dir.display())]
     InUse {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
     },
-    /// It holds the data of another disk.
+    /// It holds the data of another server.
     #[error(
         "{}: the data belongs to server {held}, but the certificate to {}; restore the previous certificate and key \
          (`reissue` keeps them in the cluster's folder, as servers/{}/server.N.pem and server.N.key, where N \
@@ -35,11 +36,11 @@ pub enum DataDirError {
         dir.display(), certificate.server, certificate.slot
     )]
     OtherServer {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
-        /// Whose data it is.
+        /// The server that the data belongs to.
         held: ServerId,
-        /// Who the certificate says the server is.
+        /// The identity in the certificate.
         certificate: Identity,
     },
     /// It holds the data of another cluster.
@@ -48,25 +49,25 @@ pub enum DataDirError {
          certificate, or set `data` to another folder", dir.display()
     )]
     OtherCluster {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
-        /// Whose data it is.
+        /// The cluster that the data belongs to.
         held: ClusterId,
-        /// Who the certificate says the server is.
+        /// The cluster in the certificate.
         certificate: ClusterId,
     },
-    /// A database without the file that says whose it is.
+    /// There is a database but no identity file.
     #[error("{}: there is data but no identity.toml; restore it from the backup", dir.display())]
     NoIdentity {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
     },
     /// Another version wrote it.
     #[error("{}: the data has format {held}, this version reads format {FORMAT}; upgrade chatty-server", dir.display())]
     Format {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
-        /// What is written there.
+        /// The format that was found.
         held: u32,
     },
     /// A file in it cannot be used.
@@ -108,7 +109,7 @@ impl DataDir {
         let lock = opened.map_err(FileError::new(&path, "opening"))?;
         try_lock(dir, &lock)?;
         check_rights(&database(dir))?;
-        // Nobody else writes here now; what was read before may have changed.
+        // Check again under the lock, since the folder may have changed.
         if check_identity(dir, identity)? == Contents::Nothing {
             let held = Held { format: FORMAT, cluster: identity.cluster, server: identity.server };
             let text = toml::to_string(&held).unwrap_or_default();
@@ -138,13 +139,13 @@ pub fn check(dir: &Path, identity: &Identity) -> Result<(), DataDirError> {
     Ok(as_owner_of(dir, || check_rights(&database(dir)))?)
 }
 
-/// Whether this user may write all that is there. A backup that root copied back would keep the service out, and the
-/// database would report a failing disk.
+/// Checks that this user can write every file. Otherwise a backup that root copied back would lock
+/// the service out, and the database would report a failing disk.
 fn check_rights(folder: &Path) -> Result<(), FileError> {
     let forbidden = |error: &io::Error| error.kind() == io::ErrorKind::PermissionDenied;
     let entries = match fs::read_dir(folder) {
         Err(error) if forbidden(&error) => return Err(FileError::new(folder, "reading")(error)),
-        // What else is wrong the database says.
+        // The database reports other errors.
         entries => entries.into_iter().flatten().flatten(),
     };
     for path in entries.map(|entry| entry.path()) {
@@ -238,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_the_data_of_another_certificate_is_told_where_that_is_kept() {
+    fn identity_mismatch_says_where_the_old_certificate_is() {
         let identity = |generation, server| Identity {
             cluster: ClusterId::new(1),
             slot: Slot::new("s2").unwrap(),

@@ -4,21 +4,21 @@ use bytes::Bytes;
 use chatty_core::wire::Wire;
 use chatty_core::wire::stream::{self, LENGTH_BYTES};
 
-/// Room that most frames fit in: one allocation instead of four.
+/// A capacity that fits most frames, for one allocation instead of four.
 const USUAL_BYTES: usize = 320;
 
 /// The frame was too long to be sent; it would have been this many bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TooLong(pub(crate) usize);
 
-/// Encodes once what many streams carry.
+/// Encodes a frame once, so that many streams can share it.
 pub(crate) fn encode<W: Wire>(frame: &W) -> Result<Bytes, TooLong> {
     let mut bytes = Vec::new();
     append(frame, &mut bytes)?;
     Ok(bytes.into())
 }
 
-/// Encodes a frame behind others. If it is too long, they stay as they were.
+/// Appends an encoded frame. If it is too long, the buffer is unchanged.
 pub(crate) fn append<W: Wire>(frame: &W, to: &mut Vec<u8>) -> Result<(), TooLong> {
     let start = to.len();
     to.reserve(USUAL_BYTES);
@@ -45,7 +45,7 @@ mod tests {
     use chatty_net::FrameReader;
 
     #[tokio::test]
-    async fn what_is_encoded_is_read_as_the_same_frame() {
+    async fn encoded_frame_round_trips() {
         let frame = Frame::Digest(Digest { hash: 77 });
         let bytes = encode(&frame).unwrap();
         let raw = FrameReader::new(&bytes[..]).next().await.unwrap().unwrap();

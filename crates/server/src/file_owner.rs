@@ -1,7 +1,7 @@
-//! Whose the server's data is, also when root works on it.
+//! Keeps the server's files owned by its user, even when root runs a command.
 //!
-//! The service runs as a user of its own, and an operator types commands as root. A file that root
-//! leaves in the data folder keeps the service from starting again.
+//! The service runs as its own user, and operators run commands as root. A root-owned file in the
+//! data folder would keep the service from starting.
 
 use std::fs;
 use std::io;
@@ -10,29 +10,29 @@ use std::path::Path;
 
 use nix::unistd::{Gid, Uid, User, setfsgid, setfsuid};
 
-/// If this is root, runs something as the user who owns the folder (or the one above, if it does not exist yet). What
-/// it writes is then his, and so is what the threads write that it starts.
+/// When running as root, runs a closure as the owner of the folder (or of its nearest existing
+/// ancestor). Files that the closure or its threads create belong to that user.
 pub fn as_owner_of<T>(folder: &Path, run: impl FnOnce() -> T) -> T {
     let other = nearest(folder).filter(|(_, owner)| owner.uid() != 0 && Uid::effective().is_root());
     let _before = other.and_then(|(path, owner)| {
-        // The group first: afterwards this is no longer root.
+        // Change the group first, while this thread is still root.
         let group = setfsgid(Gid::from_raw(owner.gid()));
         let before = Before(setfsuid(Uid::from_raw(owner.uid())), group);
-        // A user who may not enter the folders above runs no server here.
+        // A user who cannot enter the parent folders cannot be running a server here.
         fs::metadata(path).is_ok().then_some(before)
     });
     run()
 }
 
-/// What is there of a path: all of it, or the folder above what is not.
+/// Returns the path if it exists, or else its nearest existing ancestor.
 fn nearest(path: &Path) -> Option<(&Path, fs::Metadata)> {
-    // A name alone lies in the folder that one is in.
+    // A bare name is relative to the current folder.
     let is_here = |folder: &Path| folder.as_os_str().is_empty();
     let mut folders = path.ancestors().map(|at| if is_here(at) { Path::new(".") } else { at });
     folders.find_map(|path| Some((path, fs::metadata(path).ok()?)))
 }
 
-/// Who this thread was to the file system; it is again when this is dropped.
+/// The thread's previous file system IDs, restored on drop.
 struct Before(Uid, Gid);
 
 impl Drop for Before {
@@ -42,13 +42,14 @@ impl Drop for Before {
     }
 }
 
-/// An error with a file. If the file is somebody else's, the error says so: root may have put it there.
+/// Adds the file's owner to a permission error if that is another user. Root may have created the
+/// file.
 pub fn told(path: &Path, error: io::Error) -> io::Error {
     if error.kind() != io::ErrorKind::PermissionDenied {
         return error;
     }
     let seen = nearest(path).map(|(path, found)| (path, found.uid()));
-    // There is no such user: it changes nothing, and tells who this thread is to the file system.
+    // An invalid ID changes nothing and returns the thread's current file system ID.
     let me = setfsuid(Uid::from_raw(u32::MAX));
     match seen.map(|(path, owner)| (path, Uid::from_raw(owner))) {
         Some((path, owner)) if owner != me => {
@@ -72,13 +73,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_named_without_a_folder_lies_where_one_is() {
+    fn bare_name_is_in_the_current_folder() {
         let (path, _) = nearest(Path::new("no such folder/data")).unwrap();
         assert_eq!(path, Path::new("."));
     }
 
     #[test]
-    fn what_root_writes_in_the_folder_of_another_is_his() {
+    fn files_written_by_root_belong_to_the_folder_owner() {
         if !Uid::effective().is_root() {
             return; // nobody else can write for others, nor has to
         }
@@ -102,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_may_not_use_a_file_is_told_whose_it_is() {
+    fn permission_error_names_the_file_owner() {
         if !Uid::effective().is_root() {
             return; // nobody else can give files away
         }

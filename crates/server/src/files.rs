@@ -1,4 +1,4 @@
-//! Small files: whole or not there, secrets readable by their owner alone.
+//! Helpers for small files: atomic writes, and private permissions for secrets.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
@@ -21,15 +21,15 @@ pub enum Readable {
     ByOwner,
 }
 
-/// What could not be done with which file.
+/// A failed operation on a file.
 #[derive(Debug, thiserror::Error)]
 #[error("{}: {doing} failed: {source}", path.display())]
 pub struct FileError {
     /// The file or folder.
     pub path: PathBuf,
-    /// What was tried.
+    /// The operation.
     pub doing: &'static str,
-    /// What the system says.
+    /// The system error.
     pub source: io::Error,
 }
 
@@ -40,18 +40,18 @@ impl FileError {
     }
 }
 
-/// Whether something of that name is there.
+/// Whether the path exists.
 ///
 /// # Errors
-/// This user may not look.
+/// This user is not allowed to check.
 pub fn is_there(path: &Path) -> Result<bool, FileError> {
     path.try_exists().map_err(FileError::new(path, "accessing"))
 }
 
-/// The text in a file, in UTF-8 or, with its mark, UTF-16; a mark is no part of it.
+/// Reads a text file in UTF-8, or in UTF-16 with a byte order mark. The mark is stripped.
 ///
 /// # Errors
-/// It is not there, or no text.
+/// The file is missing or is not text.
 pub fn read(path: &Path) -> Result<String, FileError> {
     let text = fs::read(path).and_then(|bytes| {
         text_of(bytes).map_err(|what| io::Error::new(io::ErrorKind::InvalidData, what))
@@ -59,20 +59,20 @@ pub fn read(path: &Path) -> Result<String, FileError> {
     text.map_err(FileError::new(path, "reading"))
 }
 
-/// Waits until a folder is on the disk as it is: what was made, renamed or deleted in it.
+/// Syncs a folder, so that creations, renames and deletions in it are durable.
 ///
 /// # Errors
-/// The system's.
+/// The system error.
 pub fn sync_folder(folder: &Path) -> io::Result<()> {
-    // A name alone lies in the folder that one is in.
+    // A bare name is relative to the current folder.
     let here = folder.as_os_str().is_empty();
     File::open(if here { Path::new(".") } else { folder })?.sync_all()
 }
 
-/// The same for the folder that a file lies in.
+/// Syncs the folder that contains a file.
 ///
 /// # Errors
-/// The system's.
+/// The system error.
 pub fn sync_name(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), sync_folder)
 }
@@ -109,7 +109,7 @@ pub fn make_folder(path: &Path, who: Readable) -> Result<(), FileError> {
     let new = path.ancestors().take_while(|folder| !folder.as_os_str().is_empty());
     let new: Vec<&Path> = new.take_while(|folder| !folder.exists()).collect();
     let made = fs::DirBuilder::new().recursive(true).mode(mode).create(path);
-    // A power cut would take them away with all that is in them.
+    // Otherwise a power cut could lose the new folders and their contents.
     let made = made.and_then(|()| new.into_iter().try_for_each(sync_name));
     made.map_err(FileError::new(path, "creating the folder"))
 }
@@ -153,7 +153,7 @@ pub fn write(path: &Path, text: &str, who: Readable) -> Result<(), FileError> {
         Readable::ByOwner => 0o600,
     };
     let write = || {
-        // What a crash left may have another mode.
+        // A leftover from a crash may have other permissions.
         let _ = fs::remove_file(&new);
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&new)?;
         file.write_all(text.as_bytes())?;

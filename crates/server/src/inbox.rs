@@ -1,10 +1,10 @@
-//! What reaches the one task that owns the replica, through two doors. Whoever has something for it
-//! needs this file and not the task.
+//! The inbox of the task that owns the replica. Other tasks depend on this module rather than on
+//! the driver.
 //!
-//! Results of its own work (writes, reads, bytes that left) come through a door without a bound:
-//! their number is bounded by the work. What others send comes through a door that is bounded in
-//! number and bytes: a reader that waits there stops reading, and QUIC's flow control stops the
-//! sender.
+//! It has two channels. Results of the replica's own work (writes, reads, sent bytes) use an
+//! unbounded channel, since the work bounds their number. Network input uses a channel that is
+//! bounded in count and bytes. That applies backpressure: a reader that waits there stops reading,
+//! and QUIC's flow control stops the sender.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -31,7 +31,7 @@ const WAITING: usize = 1024;
 /// The most bytes they take together. A single frame is always shorter.
 const WAITING_BYTES: u32 = 8 * 1024 * 1024;
 
-/// What happened.
+/// An event for the driver.
 pub(crate) enum Event {
     /// For the replica.
     Input(Input),
@@ -39,17 +39,17 @@ pub(crate) enum Event {
     LinkReady(Box<Ready>),
     /// A link's connection ended, and everything that came on it is in the inbox.
     LinkLost(LinkId, Lost),
-    /// A client opened its stream by that door; what it is told goes into this queue.
+    /// A client opened a session. Its output goes into this queue.
     SessionUp(SessionId, Arc<Queue>, Came),
-    /// Nobody listens there any more, says the kernel.
+    /// The kernel reported this address as unreachable.
     Hint(SocketAddr),
-    /// A question, or the operator's command.
+    /// A query or an operator's command.
     Ask(Ask),
     /// The operator wants the server to stop.
     Stop,
-    /// A part of the database cannot be read, told in words.
+    /// Part of the database is unreadable, for this reason.
     Damaged(String),
-    /// The same, found by the thread that writes; it has closed the database.
+    /// The writer thread found damage and has closed the database.
     WriterEnded(String),
     /// The server cannot go on.
     Fatal(String),
@@ -60,26 +60,26 @@ pub(crate) struct Ready {
     pub(crate) peer: Peer,
     pub(crate) dialled_by: ServerId,
     pub(crate) connection: Connection,
-    /// The streams to write to.
+    /// The outgoing streams.
     pub(crate) ours: LinkStreams,
-    /// Those to read from.
+    /// The incoming streams.
     pub(crate) theirs: Streams,
 }
 
 /// The other side's streams, each with its class.
 pub(crate) type Streams = Vec<(Class, FrameReader<RecvStream>)>;
 
-/// What the operator, or somebody who looks for a server, asks of the replica.
+/// A request to the replica from the operator or from an HTTP route.
 pub(crate) enum Ask {
-    /// Take no more clients, and send those there are to other servers.
+    /// Stop accepting clients, and redirect the connected ones.
     Drain,
-    /// How far that is.
+    /// The progress of the drain.
     Drained(oneshot::Sender<Drain>),
-    /// Take clients again.
+    /// Accept clients again.
     Resume,
     /// What is on the disk now.
     Held(oneshot::Sender<Held>),
-    /// What the server can do now.
+    /// The server's current state.
     State(oneshot::Sender<ServerState>),
     /// The cluster time, in unix milliseconds.
     Time(oneshot::Sender<u64>),
@@ -96,22 +96,22 @@ pub(crate) enum Ask {
 /// What a server has on disk at one moment.
 #[derive(Clone, Debug)]
 pub(crate) struct Held {
-    /// How far each log goes.
+    /// The length of each log.
     pub(crate) vector: Arc<Vector>,
-    /// Who holds each slot.
+    /// The identity that holds each server name.
     pub(crate) holders: Vec<SlotHolder>,
     /// Whether features have changed anything, which servers of the first release cannot read.
     pub(crate) uses_changes: bool,
 }
 
-/// An event from outside, and the bytes it holds of the budget until it is handled.
+/// An event from the network, which holds part of the byte budget until it is handled.
 pub(crate) struct Outside {
     pub(crate) event: Event,
     pub(crate) bytes: usize,
     _budget: Option<OwnedSemaphorePermit>,
 }
 
-/// The way in. Clones lead to the same task.
+/// The sending side of the inbox. Clones send to the same task.
 #[derive(Clone)]
 pub(crate) struct Doors {
     inner: mpsc::UnboundedSender<Event>,
@@ -119,18 +119,18 @@ pub(crate) struct Doors {
     budget: Arc<Semaphore>,
 }
 
-/// The replica's task is gone: the server stops.
+/// The replica's task has exited because the server is stopping.
 #[derive(Debug)]
 pub(crate) struct Gone;
 
 impl Doors {
-    /// For results of the replica's own work.
+    /// Sends without waiting. Use it for results of the replica's own work.
     pub(crate) fn tell(&self, event: Event) {
         // If the task is gone, nobody needs the result.
         let _ = self.inner.send(event);
     }
 
-    /// For what others send: waits while too much is waiting. Keeps the order of one sender.
+    /// Sends network input, waiting while the inbox is full. Preserves each sender's order.
     pub(crate) async fn pass(&self, event: Event, bytes: usize) -> Result<(), Gone> {
         let wanted = u32::try_from(bytes).unwrap_or(u32::MAX).min(WAITING_BYTES);
         let budget = self.budget.clone().acquire_many_owned(wanted).await.ok();
@@ -138,13 +138,13 @@ impl Doors {
     }
 }
 
-/// The end that the replica's task has.
+/// The receiving side, owned by the replica's task.
 pub(crate) struct Inbox {
     inner: mpsc::UnboundedReceiver<Event>,
     outer: mpsc::Receiver<Outside>,
 }
 
-/// A pair.
+/// Creates an inbox.
 pub(crate) fn inbox() -> (Doors, Inbox) {
     let (inner, inner_end) = mpsc::unbounded_channel();
     let (outer, outer_end) = mpsc::channel(WAITING);
@@ -153,12 +153,12 @@ pub(crate) fn inbox() -> (Doors, Inbox) {
 }
 
 impl Inbox {
-    /// The next event and its bytes; waits for one. Cancelling loses nothing.
+    /// Waits for the next event and returns it with its size. Cancel safe.
     pub(crate) async fn next(&mut self) -> (Event, usize) {
         tokio::select! { biased;
             Some(event) = self.inner.recv() => (event, 0),
             Some(outside) = self.outer.recv() => (outside.event, outside.bytes),
-            // The task holds a sender itself, so the doors never close under it.
+            // The task holds a sender itself, so the channels never close.
             else => std::future::pending().await,
         }
     }

@@ -1,13 +1,11 @@
-//! A chatty server: the process around one [`chatty_core`] replica.
+//! The chatty server: the process around one [`chatty_core`] replica.
 //!
-//! [`init`] makes a cluster's files, [`check`] tells whether a server would start, [`run`] runs it.
-//! Inside a run, one task owns the replica (`driver`); `links` and `gateway` are the tasks around
-//! it, which reach it through its `inbox`. [`store`] is its disk. The operator's commands come through
-//! [`control`], and `operator` carries them out. `up` runs a whole cluster on one machine.
-//!
-//! In reading order:
+//! [`init`] creates a cluster's files, and [`run`] runs a server. Inside a run, one task owns the
+//! replica (`driver`). The tasks in `links` and `gateway` handle the network and reach it through
+//! its inbox. [`store`] is its storage. The operator's commands arrive through [`control`] and are
+//! executed by `operator`. `up` runs a whole cluster on one machine.
 
-// `say` has functions for both: they end no command with a panic where nobody reads what it says.
+// Use the `console` module instead: it does not panic when its output is closed.
 #![warn(clippy::print_stdout, clippy::print_stderr)]
 
 pub mod cli;

@@ -1,6 +1,7 @@
-//! Lines on standard error, each with the server's name: for people, or an object a line.
+//! Logging to standard error, as text or JSON lines, each with the server's name.
 //!
-//! A running server writes to standard error and standard output only through this module, which never blocks.
+//! A running server writes to standard error and standard output only through this module, which
+//! never blocks.
 
 mod queue;
 
@@ -36,19 +37,19 @@ struct Log {
 
 type SetFilter = Box<dyn Fn(EnvFilter) -> bool + Send + Sync>;
 
-/// Begins to log. A second call in a process changes nothing.
+/// Starts logging. A second call in a process changes nothing.
 ///
 /// # Errors
-/// The system refuses a thread.
+/// The writer thread cannot be created.
 pub(crate) fn start(name: &Slot, config: &LogConfig) -> io::Result<()> {
     let (server, format) = (name.clone(), config.format);
     let queue = Queue::start(move |entry| write_entry(&server, format, entry))?;
     let lines = tracing_subscriber::fmt()
         .with_env_filter(filter(&config.level))
         .with_target(false)
-        // It would complain on standard error of what cannot be written there, and panic when that fails, too.
+        // Otherwise it would report write errors on standard error, and panic when that fails too.
         .log_internal_errors(false);
-    // An error means that a logger is there.
+    // An error means that a logger is already installed.
     let begun = match config.format {
         LogFormat::Human => {
             let lines = lines
@@ -134,7 +135,7 @@ pub(crate) fn flush() {
     }
 }
 
-/// Logs what that level says from now on. Whether that is another one than before.
+/// Sets the log level. Returns whether it changed.
 pub(crate) fn set_level(level: &str) -> bool {
     let Some(log) = LOG.get() else { return false };
     let mut held = log.level.lock().unwrap_or_else(PoisonError::into_inner);
@@ -146,11 +147,12 @@ pub(crate) fn set_level(level: &str) -> bool {
 }
 
 fn filter(level: &str) -> EnvFilter {
-    // That a packet could not be sent is no news: its server is down, and that is told.
+    // A failed send only means that the peer is down, which is logged elsewhere.
     EnvFilter::try_new(format!("quinn_udp=error,{level}")).unwrap_or_default()
 }
 
-/// What is said past the log, as an object without an end of line; `None` where the log is for people.
+/// Formats a message that bypasses the logger as a JSON object, without a newline. Returns `None`
+/// if the log format is text.
 pub(crate) fn object(level: &str, message: &str) -> Option<String> {
     let log = LOG.get().filter(|log| log.format == LogFormat::Json)?;
     line(&log.server, level, message)
@@ -175,7 +177,7 @@ fn line(server: &Slot, level: &str, message: &str) -> Option<String> {
     serde_json::to_string(&Line { server: server.as_str(), timestamp, level, message }).ok()
 }
 
-/// The time, then the name.
+/// Writes the time, followed by the server's name.
 struct Named(Slot);
 
 impl FormatTime for Named {
@@ -200,7 +202,7 @@ impl<'a> MakeWriter<'a> for Lines {
 }
 
 impl Write for &Lines {
-    /// Takes a whole line at once, as it is given one.
+    /// Each call receives one whole line.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         self.queue.push(Entry::Stderr(match (&self.json_head, line.strip_prefix(b"{")) {
             (Some(head), Some(rest)) => [head.as_bytes(), rest].concat(),
@@ -219,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_said_past_the_log_is_one_object_with_the_fields_of_its_lines() {
+    fn direct_message_is_one_json_object_with_the_log_fields() {
         let said = "it \"failed\"\nand has two lines";
         let line = line(&Slot::new("s1").unwrap(), "ERROR", said).unwrap();
         assert!(line.starts_with("{\"server\":\"s1\",\"timestamp\":\"2"), "{line}");

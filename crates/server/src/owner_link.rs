@@ -1,7 +1,8 @@
-//! Links that make whoever opens them first the owner of the cluster, and how links of this cluster begin.
+//! The cluster's URL, and owner links, which make whoever opens them first the owner of the
+//! cluster.
 //!
-//! Whoever has the cluster's token key can make one, also while no server runs: it is signed, and no server has to
-//! know of it before it is opened.
+//! Anyone with the cluster's token key can create an owner link, even while no server runs. It is
+//! signed, so no server needs to know about it in advance.
 
 use std::time::SystemTime;
 
@@ -19,13 +20,13 @@ use crate::credentials::Proof;
 use crate::random::{self, NoRandomness};
 use crate::wall::unix_ms;
 
-/// What programs are told of a cluster: where its servers are, and by what they are known.
+/// Builds the cluster's URL from its servers' addresses and its authority's fingerprint.
 pub(crate) fn url(servers: &[ServerAddr], authority: Fingerprint) -> String {
     let addresses: Vec<&str> = servers.iter().map(|server| server.addr.as_str()).collect();
     format!("chatty://{}/#{authority}", addresses.join(","))
 }
 
-/// Makes such links, for one cluster.
+/// Creates owner links for one cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Ownership {
     /// Its URL.
@@ -35,14 +36,14 @@ pub(crate) struct Ownership {
 }
 
 impl Ownership {
-    /// Of the cluster that a server belongs to.
+    /// Uses the cluster that a server belongs to.
     pub(crate) fn of(config: &Config, proof: &Proof) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
         let url = authority.map(|authority| url(&config.servers, Fingerprint::of(&authority)));
         Self { url, cluster: proof.identity.cluster, key: proof.token_key.clone() }
     }
 
-    /// A new link, good once and for a day.
+    /// Creates a link that works once, for a day.
     ///
     /// # Errors
     /// See [`NoRandomness`].
@@ -50,7 +51,8 @@ impl Ownership {
         self.link_at(unix_ms(SystemTime::now()))
     }
 
-    /// The same at that cluster time, which a running server's wall clock may be behind.
+    /// Creates a link dated at this cluster time, which may be ahead of a running server's wall
+    /// clock.
     ///
     /// # Errors
     /// See [`NoRandomness`].
@@ -84,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_leads_to_the_cluster_and_holds_a_pass_that_is_good_there() {
+    fn link_names_the_cluster_and_has_a_valid_pass() {
         let place = format!("chatty://127.0.0.1:7400/#{}", "0".repeat(64));
         let (cluster, key) = (ClusterId::new(5), TokenKey::new([1; 32]));
         let links = Ownership { url: Some(place.clone()), cluster, key: key.clone() };

@@ -1,7 +1,8 @@
-//! The slow hashes of passwords (argon2id, RFC 9106), on a thread of their own: the loop never waits for one.
+//! Password hashing (argon2id, RFC 9106) on a dedicated thread, so that the event loop never waits
+//! for it.
 //!
-//! What is kept of a password is a PHC string, in which the parameters stand: they may rise some day, and old hashes
-//! are compared as they were made.
+//! A password is stored as a PHC string, which includes the parameters. They can be raised later,
+//! and old hashes still verify.
 
 use std::io;
 use std::sync::mpsc::{self, Receiver, SyncSender, TrySendError};
@@ -19,23 +20,24 @@ use chatty_core::types::secret::Secret;
 use crate::inbox::{Doors, Event};
 use crate::random;
 
-/// Memory of a hash. With two passes it is the least that OWASP advises for argon2id: some 30 ms for a server, and
-/// too much memory for a graphics card to try thousands at once.
+/// The memory cost. With two passes it is OWASP's minimum for argon2id: about 30 ms on a server,
+/// and too much memory for a GPU to try thousands at once.
 const MEMORY_KIB: u32 = 19 * 1024;
-/// How often the memory is gone through.
+/// The number of passes over the memory.
 const PASSES: u32 = 2;
-/// Threads of a hash. The other core is for the loop and the network.
+/// The parallelism. The other core is left for the event loop and the network.
 const LANES: u32 = 1;
 /// The most passwords that wait: two seconds of work for a server. More are refused as busy.
 const WAITING_MAX: usize = 64;
-/// Clients wait little longer. Where a hash takes five times as long, as on a Raspberry Pi, all time would go into
-/// passwords of people who have given up and ask again, and nobody would come in.
+/// Jobs that waited longer than this are refused, since clients time out soon after. Otherwise a
+/// slow machine such as a Raspberry Pi would spend all its time on abandoned requests, and nobody
+/// could sign in.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// Since when it waits, and what is to be done.
+/// When the job was queued, its token and the work.
 type Job = (Instant, ReadToken, PasswordWork);
 
-/// See the module.
+/// A handle to the hashing thread.
 pub(crate) struct Passwords {
     jobs: SyncSender<Job>,
     doors: Doors,
@@ -50,7 +52,7 @@ impl Passwords {
         Ok(Self { jobs, doors: doors.clone() })
     }
 
-    /// Does this with a password; `PasswordDone` comes.
+    /// Queues a job. `PasswordDone` follows.
     pub(crate) fn look_at(&self, token: ReadToken, work: PasswordWork) {
         let (token, done) = match self.jobs.try_send((Instant::now(), token, work)) {
             Ok(()) => return,
@@ -78,11 +80,11 @@ fn tell(doors: &Doors, token: ReadToken, done: PasswordDone) {
     doors.tell(Event::Input(Input::PasswordDone(token, done)));
 }
 
-/// Fails with the reason, which tells nothing of the password.
+/// Runs a job. The error reveals nothing about the password.
 fn look_at(work: &PasswordWork) -> Result<PasswordDone, String> {
     match work {
         PasswordWork::Hash(new) => Ok(PasswordDone::Hashed(hash(new)?)),
-        // A name without a password. The time this takes must not show that.
+        // The name has no password. Hash anyway, so that the timing does not reveal that.
         PasswordWork::Check { given, hashes } if hashes.is_empty() => {
             spellings(given).iter().try_for_each(|spelling| hash(spelling).map(drop))?;
             Ok(PasswordDone::Wrong)
@@ -111,7 +113,7 @@ fn hash(password: &Secret) -> Result<String, String> {
     hash.map(|hash| hash.to_string()).map_err(|why| why.to_string())
 }
 
-/// Whether a password is that of a hash.
+/// Whether a password matches a hash.
 fn is(password: &Secret, hash: &str) -> Result<bool, String> {
     for spelling in spellings(password) {
         match Argon2::default().verify_password(spelling.reveal().as_bytes(), hash) {
@@ -136,7 +138,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_password_is_known_by_its_hash_and_no_other_one_is() {
+    async fn only_the_right_password_matches_its_hash() {
         let (doors, mut inbox) = inbox();
         let passwords = Passwords::start(&doors).unwrap();
         let secret = Secret::new;
@@ -173,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn the_password_of_nobody_takes_as_long_as_a_wrong_one() {
+    fn unknown_user_takes_as_long_as_a_wrong_password() {
         let kept = hash(&Secret::new("correct horse")).unwrap();
         let takes = |hashes: Vec<String>| {
             let work = PasswordWork::Check { given: Secret::new("wrong horse"), hashes };
@@ -189,7 +191,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn more_passwords_than_can_wait_are_refused_at_once() {
+    async fn full_queue_refuses_immediately() {
         let (doors, mut inbox) = inbox();
         let (jobs, _to_do) = mpsc::sync_channel(1);
         let passwords = Passwords { jobs, doors };
@@ -200,7 +202,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_password_whose_person_has_given_up_costs_no_time() {
+    async fn expired_job_is_not_hashed() {
         let (doors, mut inbox) = inbox();
         let (jobs, to_do) = mpsc::sync_channel(1);
         let long_ago = Instant::now().checked_sub(2 * PATIENCE).unwrap();

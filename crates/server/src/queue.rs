@@ -1,7 +1,7 @@
-//! Frames on their way to one stream: encoded once, shared by all streams they go to.
+//! The queue of frames for one stream. Frames are encoded once and shared by all their streams.
 //!
-//! The queue has no bound of its own. The core counts what it puts in by [`Frame::cost`] until it
-//! is told that it left, and stops, or empties the queue, at its limit.
+//! The queue itself is unbounded. The core applies backpressure: it counts each frame's
+//! [`EncodedFrame::cost`] until it is reported as sent, and stops or clears the queue at its limit.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -15,17 +15,17 @@ use tokio::sync::Notify;
 const WRITE_BYTES: usize = 64 * 1024;
 /// Frames of this many bytes or more are handed over as they are, smaller ones copied together.
 const SHARED_BYTES: usize = 1024;
-/// Frames that wait for others are written once there are this many bytes of them.
+/// Held frames are written once they add up to this many bytes.
 const HOLD_BYTES: usize = 8 * 1024;
 
-/// An encoded frame, or several behind each other, and what it counts for.
+/// One or more encoded frames, and their cost for backpressure.
 #[derive(Clone, Debug)]
 pub(crate) struct Frame {
     pub(crate) bytes: Bytes,
     pub(crate) cost: usize,
 }
 
-/// See the module.
+/// The frames waiting to be written to one stream.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
     state: Mutex<State>,
@@ -39,15 +39,15 @@ struct State {
     frames: VecDeque<Frame>,
     /// The bytes of all these frames.
     bytes: usize,
-    /// Whether they are to be written, or may wait for company.
+    /// Whether the frames should be written now rather than held for batching.
     go: bool,
     end: End,
 }
 
-/// What has to be done about a frame that others may join.
+/// What the caller must do after holding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hold {
-    /// It is the first: [`Queue::ring`] when it has waited long enough.
+    /// It is the first: call [`SendQueue::release`] when it has waited long enough.
     First,
     /// Nothing.
     Another,
@@ -62,7 +62,7 @@ enum End {
 }
 
 impl State {
-    /// What fits into a write, and at least one.
+    /// Takes the frames that fit into one write, and at least one.
     fn take(&mut self) -> Vec<Frame> {
         let mut bytes = 0;
         let count = self.frames.iter().take_while(|frame| {
@@ -92,7 +92,7 @@ impl Queue {
         }
     }
 
-    /// Adds a frame that others may join before it is written, unless there is enough already.
+    /// Adds a frame and holds it for batching, unless enough bytes are queued.
     pub(crate) fn hold(&self, frame: Frame) -> Hold {
         let mut state = self.lock();
         if state.end == End::Finish {
@@ -110,7 +110,7 @@ impl Queue {
         Hold::Another
     }
 
-    /// What is held has waited long enough.
+    /// Releases the held frames for writing.
     pub(crate) fn ring(&self) {
         let mut state = self.lock();
         if state.frames.is_empty() {
@@ -126,7 +126,7 @@ impl Queue {
         let mut state = self.lock();
         state.frames.clear();
         state.bytes = 0;
-        // Nothing to be written is the writer's end.
+        // Otherwise the writer would take an empty batch, which means the end.
         state.go = false;
     }
 
@@ -142,7 +142,7 @@ impl Queue {
         self.ended.notified().await;
     }
 
-    /// Drops what was not taken yet, and whatever comes.
+    /// Drops the queued frames and all later ones.
     pub(crate) fn cut(&self) {
         self.clear();
         self.finish();
@@ -171,7 +171,8 @@ impl Queue {
         }
     }
 
-    /// Writes what is queued until the queue is finished or the stream fails, and tells what left.
+    /// Writes frames until the queue is finished or the stream fails, reporting the cost of each
+    /// write to `left`.
     pub(crate) async fn write(&self, to: &mut FrameWriter, left: impl Fn(usize)) {
         loop {
             let frames = self.next().await;
@@ -187,7 +188,7 @@ impl Queue {
     }
 }
 
-/// The same bytes in few pieces, for one write.
+/// Merges small frames into few buffers for one write.
 fn joined(frames: Vec<Frame>) -> Vec<Bytes> {
     let lengths = frames.iter().map(|frame| frame.bytes.len());
     let copied = lengths.filter(|length| *length < SHARED_BYTES).sum();
@@ -217,7 +218,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_write_takes_what_fits_and_at_least_one() {
+    async fn write_takes_what_fits_and_at_least_one_frame() {
         let queue = Queue::default();
         for length in [WRITE_BYTES + 1, WRITE_BYTES - 10, 10, 1] {
             queue.push(frame(length));
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_cleared_is_not_written_and_the_writer_waits_for_more() {
+    async fn cleared_frames_are_dropped_and_the_writer_keeps_waiting() {
         let queue = Queue::default();
         queue.push(frame(5));
         queue.clear();
@@ -249,7 +250,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_is_cut_is_gone_and_nothing_comes_after_it() {
+    async fn abort_drops_queued_and_later_frames() {
         let queue = Queue::default();
         queue.push(frame(5));
         queue.cut();
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn small_frames_are_written_as_one_piece_and_large_ones_are_not_copied() {
+    fn small_frames_are_merged_and_large_ones_are_not_copied() {
         let frames = [1, 2, SHARED_BYTES, 3, 4].map(frame);
         let pieces = joined(frames.to_vec());
         assert_eq!(pieces.iter().map(Bytes::len).collect::<Vec<_>>(), [3, SHARED_BYTES, 7]);
@@ -278,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_for_company_is_written_in_order_when_it_is_rung_or_enough_or_something_must_go() {
+    fn held_frames_are_written_in_order_on_release_size_or_push() {
         let queue = Queue::default();
         assert_eq!(queue.hold(frame(1)), Hold::First);
         assert_eq!(queue.hold(frame(2)), Hold::Another);
@@ -305,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ring_that_comes_late_says_nothing_of_what_is_held_next() {
+    fn late_release_does_not_affect_later_frames() {
         let queue = Queue::default();
         queue.hold(frame(1));
         queue.push(frame(2));

@@ -1,15 +1,15 @@
-//! What a running server reads again when it is asked to (SIGHUP, `chatty-server reload`): the files of
-//! its certificate, and the level of its log. All else in its configuration counts from its next start.
+//! Reloads the certificate files and the log level on SIGHUP or `chatty-server reload`. All other
+//! settings take effect at the next start.
 
 use crate::certificate::Renewer;
 use crate::config::{self, Config};
 use crate::logging;
 
-/// Reads both; tells what came of it. What cannot be used is left as it was.
+/// Reloads both and describes the outcome. Whatever cannot be loaded stays unchanged.
 pub(crate) async fn reread(renewer: &Renewer) -> Result<String, String> {
     let certificate = renewer.reload_now().await;
     let running = renewer.config();
-    // It reads a file.
+    // Reading the file blocks.
     let read = tokio::task::spawn_blocking(move || log_level(&running)).await;
     let level = read.unwrap_or_else(|panic| Err(format!("internal error: {panic}")));
     match (certificate, level) {
@@ -46,7 +46,7 @@ mod tests {
     use crate::init::{self, Wanted};
 
     #[test]
-    fn what_counts_only_from_the_next_start_is_told() {
+    fn changes_that_need_a_restart_are_detected() {
         let dir = TempDir::new().unwrap();
         let cluster = init::init(dir.path(), &Wanted::default()).unwrap();
         let file = cluster.layout.server(&cluster.servers[0].name).config();

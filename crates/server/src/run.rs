@@ -1,4 +1,4 @@
-//! One server, from its configuration to its end.
+//! Runs one server: startup, wiring of its tasks, and shutdown.
 
 use std::io;
 use std::path::Path;
@@ -40,20 +40,20 @@ use crate::watchdog::{self, Pulse, Watchdog};
 /// Threads for connections and the replica. With two, encryption and the replica run beside each
 /// other; more would spread a small server's work over more caches than it fills.
 const THREADS: usize = 2;
-/// At the end, the other sides have this long to hear that the server stops.
+/// On shutdown, how long peers and clients have to receive the close.
 const GOODBYE: Duration = Duration::from_millis(300);
-/// Threads that are in the middle of something at the end have this long to come out of it.
+/// On shutdown, how long busy threads have to finish.
 const THREADS_END: Duration = Duration::from_millis(100);
-/// An address that is not there yet is tried again after this.
+/// The retry interval while the listen address does not exist yet.
 const ADDRESS_LOOK: Duration = Duration::from_secs(1);
 
-/// Why a server did not start, or ended.
+/// Why a server failed to start or stopped.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// It would not start.
+    /// A startup check failed.
     #[error(transparent)]
     Check(#[from] CheckError),
-    /// The database.
+    /// The database failed.
     #[error("{}: {source}", data.display())]
     Store {
         /// The data folder.
@@ -61,24 +61,24 @@ pub enum RunError {
         /// What is wrong.
         source: StoreError,
     },
-    /// The operator's socket.
+    /// The control socket could not be created.
     #[error("{}: cannot create the control socket: {source}", data.display())]
     Control {
         /// The data folder.
         data: std::path::PathBuf,
-        /// What the system says.
+        /// The system error.
         source: io::Error,
     },
     /// The system gives no randomness.
     #[error(transparent)]
     Randomness(#[from] NoRandomness),
-    /// The system refuses threads or timers.
+    /// Threads or timers could not be created.
     #[error("cannot create threads or timers: {0}")]
     System(#[from] io::Error),
-    /// It could not go on.
+    /// A fatal error occurred while running.
     #[error("stopped: {0}")]
     Failed(String),
-    /// The database is damaged, and that is noted: the next start cuts the damage out.
+    /// The database is damaged. That is recorded, and the next start repairs it.
     #[error("the database is damaged ({0}); restart the server to repair it")]
     Damaged(String),
 }
@@ -112,14 +112,14 @@ pub fn run(config: Config) -> Result<(), RunError> {
     done
 }
 
-/// Ends the runtime, whatever its threads wait for: the system may look up a name for half a minute, and
-/// nothing can stop it.
+/// Shuts down the runtime without waiting for stuck threads. A DNS lookup can block for half a
+/// minute and cannot be cancelled.
 fn end(runtime: tokio::runtime::Runtime) {
     runtime.shutdown_timeout(THREADS_END);
 }
 
-/// Starts a server. After a power cut its network may come later than the machine: then it waits for
-/// its address.
+/// Starts a server, waiting for its address if necessary. After a power cut, the network may come
+/// up later than the machine.
 async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
     let mut told = false;
     loop {
@@ -143,12 +143,12 @@ async fn start_where_it_listens(config: Config) -> Result<Running, RunError> {
     }
 }
 
-/// A server at work.
+/// A running server.
 struct Running {
     endpoint: Endpoint,
     doors: Doors,
     driver: tokio::task::JoinHandle<Result<(), Ended>>,
-    /// What brings work; ends first.
+    /// The tasks that produce work. They are stopped first.
     sources: JoinSet<()>,
     renewer: Renewer,
     _watchdog: Watchdog,
@@ -157,13 +157,13 @@ struct Running {
 }
 
 impl Running {
-    /// Opens everything, begins a new run, and starts to work.
+    /// Opens everything and starts a new run.
     fn start(config: Config) -> Result<Self, RunError> {
         let origin = Origin::at(Clock::start().now().wall_ms, random::bits128()?);
         Self::start_as(config, origin, |store| store)
     }
 
-    /// The same as a run of that name, on what is made of the disk.
+    /// Starts a run with this origin. `disk` can wrap the store.
     fn start_as<S: Store + Send + 'static>(
         config: Config,
         origin: Origin,
@@ -244,12 +244,12 @@ impl Running {
         Ok(Self { endpoint, doors, driver, sources, renewer, _watchdog: watchdog, data })
     }
 
-    /// Waits until the work is over, and says goodbye.
+    /// Waits until the driver stops, and closes all connections.
     async fn finish(mut self) -> Result<(), RunError> {
         let ended = (&mut self.driver).await;
         self.sources.shutdown().await;
         self.endpoint.close("the server is stopping");
-        // Whoever did not hear it in time finds out by itself.
+        // Peers that miss the close will time out.
         let _ = self.endpoint.wait_idle(GOODBYE).await;
         match ended {
             Ok(Ok(())) => {
@@ -271,7 +271,7 @@ impl Running {
     }
 }
 
-/// What the core is told of the configuration, of this run, and of the one before it on this disk.
+/// Builds the core's configuration, including this run and the previous run on this disk.
 fn core_config(
     config: &Config,
     members: &Members,
@@ -310,7 +310,7 @@ async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions) {
                     let (slot, dialled_by) = (identity.slot.clone(), identity.server);
                     match greeter.introduce(connection, identity, dialled_by).await {
                         Ok(()) => {}
-                        // It may be the one of two connections dialled at once that goes; or it was told.
+                        // This is the loser of two simultaneous dials, or it was already logged.
                         Err(
                             why @ (GreetError::Link(_)
                             | GreetError::Duplicate
@@ -326,7 +326,7 @@ async fn accept(endpoint: Endpoint, greeter: Greeter, sessions: Sessions) {
     }
 }
 
-/// Passes on what the kernel says about dead servers.
+/// Forwards "port unreachable" hints to the driver.
 async fn hints(endpoint: Endpoint, doors: Doors) {
     let mut hints = endpoint.hints();
     while let Some(address) = hints.next().await {

@@ -1,4 +1,4 @@
-//! What only a damaged database had is written again, after the other servers were asked for it.
+//! Rewrites events that exist only in a damaged database, after syncing with the other servers.
 
 use std::path::{Path, PathBuf};
 
@@ -9,11 +9,12 @@ use tokio::sync::watch;
 use crate::inbox::{Doors, Event};
 use crate::store::{self, FjallReader};
 
-/// How often this is tried. Events that are still on their way while it looks are found missing once more.
+/// The number of attempts. Events that are still in flight during one attempt are found missing
+/// again.
 const TRIES: u32 = 5;
 
-/// Waits until this disk has all that the other servers have, and says again what was set aside from
-/// the database in `folder` and is not among that.
+/// Waits until this disk has everything the other servers have, then rewrites the events from the
+/// quarantined databases of `folder` that are still missing.
 pub(crate) async fn run(
     folder: PathBuf,
     reader: FjallReader,
@@ -25,7 +26,7 @@ pub(crate) async fn run(
     {
         return;
     }
-    // It reads files.
+    // Reading files blocks.
     let salvaging = tokio::task::spawn_blocking(move || {
         for aside in store::unsettled(&folder) {
             match salvage(&aside, &reader, &doors) {
@@ -45,7 +46,7 @@ pub(crate) async fn run(
     let _ = salvaging.await;
 }
 
-/// Tells how many events were said again.
+/// Returns the number of rewritten events.
 fn salvage(aside: &Path, reader: &FjallReader, doors: &Doors) -> Result<u64, StoreError> {
     let mut said = 0;
     for _ in 0..TRIES {

@@ -1,5 +1,5 @@
-//! Results on standard output, and words for people on standard error. `println!` and `eprintln!` end the program with
-//! a panic where nobody reads them any more, as behind `| grep -q`, and where their disk is full.
+//! Prints results on standard output and messages on standard error. `println!` and `eprintln!`
+//! would panic on a closed pipe, as with `| grep -q`, or on a full disk.
 
 use std::fmt::Display;
 use std::io::{self, Write};
@@ -8,10 +8,10 @@ use std::path::Path;
 use crate::files::FileError;
 use crate::logging;
 
-/// Writes a line. A reader who has gone wants no more, which is no failure.
+/// Prints a line on standard output. A closed pipe is not an error.
 ///
 /// # Errors
-/// The system's: the line is lost. What it tells of is done.
+/// The line could not be written. The action that it reports has still happened.
 pub(crate) fn say(line: impl Display) -> Result<(), FileError> {
     let mut out = io::stdout().lock();
     match writeln!(out, "{line}").and_then(|()| out.flush()) {
@@ -22,7 +22,7 @@ pub(crate) fn say(line: impl Display) -> Result<(), FileError> {
     }
 }
 
-/// Writes a line for a person on standard error. If nobody can read it, the command goes on.
+/// Prints a line on standard error, ignoring failures.
 pub(crate) fn tell(line: impl Display) {
     logging::write_stderr(line);
 }

@@ -1,5 +1,5 @@
-//! What signals ask of a server: SIGTERM and SIGINT to stop, a second one to end at once, SIGHUP to read
-//! its certificate and its log level again.
+//! Signal handling: SIGTERM and SIGINT stop the server, a second one exits immediately, and SIGHUP
+//! reloads the certificate and the log level.
 
 use std::io;
 use std::sync::{Arc, OnceLock};
@@ -11,21 +11,21 @@ use crate::inbox::{Doors, Event};
 use crate::logging;
 use crate::reread::reread;
 
-/// Where signals are brought. Clones are the same.
+/// Forwards signals to the server. Clones share their state.
 #[derive(Clone, Default)]
 pub(crate) struct Signals(Arc<OnceLock<Server>>);
 
-/// A server that runs.
+/// The handles of a running server.
 struct Server {
     doors: Doors,
     renewer: Renewer,
 }
 
 impl Signals {
-    /// Takes them from now on, until the runtime ends. Must be called inside a tokio runtime.
+    /// Handles signals until the runtime ends. Must be called inside a tokio runtime.
     ///
     /// # Errors
-    /// The system's.
+    /// The system error.
     pub(crate) fn take() -> io::Result<Self> {
         let stop = [signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?];
         let signals = Self::default();
@@ -33,8 +33,7 @@ impl Signals {
         Ok(signals)
     }
 
-    /// They are for this server. Until this is called there is none, and nothing that must be ended in
-    /// order.
+    /// Forwards signals to this server. Before this call, there is nothing to shut down cleanly.
     pub(crate) fn bring_to(&self, doors: Doors, renewer: Renewer) {
         // There is one server in a process.
         let _ = self.0.set(Server { doors, renewer });
@@ -72,11 +71,11 @@ impl Signals {
         }
     }
 
-    /// Beside this task: it may take long, and a stop is not to wait for it.
+    /// Reloads in a separate task, so that a slow reload does not delay a stop.
     fn read_again(&self) {
         let signals = self.clone();
         tokio::spawn(async move {
-            // One that starts reads its files anyway.
+            // A server that is still starting reads its files anyway.
             let Some(server) = signals.0.get() else { return };
             match reread(&server.renewer).await {
                 Ok(what) => tracing::info!("reloaded: {what}"),

@@ -1,9 +1,9 @@
-//! Ends a process whose loop stands still: a server that answers nobody is worse than none, since
-//! the others and the clients would wait for it.
+//! Terminates a process whose event loop is stalled. An unresponsive server is worse than none,
+//! since peers and clients would wait for it.
 //!
-//! The loop tells its [`Pulse`] what it begins; a thread of its own looks at it. Only time in which
-//! that thread ran counts: a process that was frozen (`SIGSTOP`, a suspended machine) did not stand
-//! still by its own fault, and after it both go on together.
+//! The loop reports each activity to its [`Heartbeat`], which a separate thread checks. Only time
+//! in which that thread ran counts, so a frozen process (`SIGSTOP`, a suspended machine) is not
+//! terminated when it resumes.
 
 use std::fmt::Write as _;
 use std::io::{self, Write as _};
@@ -14,16 +14,16 @@ use std::time::{Duration, Instant};
 
 use crate::logging;
 
-/// The loop turns at least this often, also when nothing happens. That is far below the shortest limit, a second: on a
-/// busy machine a turn may come late.
+/// The loop iterates at least this often, even when idle. That is far below the shortest limit of
+/// one second, because an iteration may be late on a busy machine.
 pub(crate) const TURN: Duration = Duration::from_millis(250);
-/// How the process ends.
+/// The exit code of a terminated process.
 pub const EXIT_CODE: u8 = 3;
-/// How many looks there are within the limit.
+/// The number of checks within the limit.
 const LOOKS: u32 = 30;
-/// The last words may take this long: standard error may be what the loop waits for.
+/// The time allowed for writing the report, since standard error may be what blocks the loop.
 const WORDS_LIMIT: Duration = Duration::from_secs(1);
-/// The most threads that are told of.
+/// The maximum number of threads in the report.
 const THREADS: usize = 64;
 
 macro_rules! stages {
@@ -65,7 +65,7 @@ stages! {
     Log "output: a log line",
 }
 
-/// Where the loop is. Clones are the same.
+/// The loop's progress and current activity. Clones share their state.
 #[derive(Clone, Debug)]
 pub struct Pulse(Arc<State>);
 
@@ -85,12 +85,12 @@ impl Default for Pulse {
 }
 
 impl Pulse {
-    /// The loop begins another turn.
+    /// Records the start of a loop iteration.
     pub fn turn(&self) {
         self.0.turns.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The loop begins with this.
+    /// Records the loop's current activity.
     pub fn doing(&self, what: Doing) {
         self.0.doing.store(what as u8, Ordering::Relaxed);
     }
@@ -105,11 +105,12 @@ impl Pulse {
     }
 }
 
-/// Counts how long the loop stands still.
+/// Measures how long the loop has been stalled.
 #[derive(Debug)]
 struct Count {
     limit: Duration,
-    /// Time between two looks counts up to this. If it was longer, this thread stood still as well.
+    /// The longest gap between two checks that counts in full. A longer one means that this thread
+    /// was frozen too.
     gap_max: Duration,
     looked: Duration,
     turns: u64,
@@ -121,7 +122,7 @@ impl Count {
         Self { limit, gap_max: period(limit) * 2, looked: at, turns, still: Duration::ZERO }
     }
 
-    /// A look at a moment; tells for how long the loop stood still if that is too long.
+    /// Performs a check, and returns the stall time if it exceeds the limit.
     fn look(&mut self, at: Duration, turns: u64) -> Option<Duration> {
         let gap = at.saturating_sub(self.looked);
         self.looked = at;
@@ -130,7 +131,7 @@ impl Count {
             self.still = Duration::ZERO;
             return None;
         }
-        // A longer gap is not this loop's: count what a look takes.
+        // A longer gap is not the loop's fault, so count one normal period.
         self.still += if gap > self.gap_max { period(self.limit) } else { gap };
         (self.still >= self.limit).then_some(self.still)
     }
@@ -140,17 +141,17 @@ fn period(limit: Duration) -> Duration {
     limit / LOOKS
 }
 
-/// The thread that looks; ends when dropped.
+/// The watchdog thread, which ends when this is dropped.
 #[derive(Debug)]
 pub struct Watchdog {
     _alive: mpsc::Sender<()>,
 }
 
 impl Watchdog {
-    /// Begins to look. `end` is given the last words; it should end the process.
+    /// Starts the watchdog. `end` receives the report and should terminate the process.
     ///
     /// # Errors
-    /// The system refuses a thread.
+    /// The thread cannot be created.
     pub fn start(
         pulse: Pulse,
         limit: Duration,
@@ -170,11 +171,11 @@ impl Watchdog {
     }
 }
 
-/// Says the last words on standard error, and ends the process with [`EXIT_CODE`].
+/// Writes the report to standard error, and exits with [`EXIT_CODE`].
 pub fn end_process(words: String) {
     let (said, heard) = mpsc::channel();
     let say = move || {
-        // Not through the logger: the loop may stand there.
+        // Bypass the logger, where the loop may be stuck.
         let words = words.trim_end();
         let object = logging::object("ERROR", words);
         let line = object.unwrap_or_else(|| format!("chatty-server: {words}"));
@@ -197,7 +198,7 @@ fn last_words(still: Duration, doing: &str) -> String {
     for task in tasks.into_iter().flatten().flatten().take(THREADS) {
         let file = |name| std::fs::read_to_string(task.path().join(name)).unwrap_or_default();
         let stat = file("stat");
-        // After the name, which is in brackets and may hold blanks.
+        // The fields after the name, which is in parentheses and may contain spaces.
         let fields: Vec<&str> =
             stat.rsplit_once(") ").map_or("", |(_, rest)| rest).split(' ').collect();
         let field = |n: usize| fields.get(n).copied().unwrap_or("?");
@@ -227,14 +228,14 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_that_does_not_turn_is_noticed_at_the_limit() {
+    fn stall_is_detected_at_the_limit() {
         let mut count = Count::new(s(30), s(0), 7);
         assert!((1..30).all(|at| count.look(s(at), 7).is_none()));
         assert_eq!(count.look(s(30), 7), Some(s(30)));
     }
 
     #[test]
-    fn every_turn_begins_the_count_anew() {
+    fn every_beat_resets_the_count() {
         let mut count = Count::new(s(30), s(0), 0);
         for at in 1..200 {
             assert_eq!(count.look(s(at), at / 29), None, "at {at} s");
@@ -242,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_with_nothing_to_do_may_be_half_a_second_late_at_the_shortest_limit() {
+    fn idle_loop_may_be_half_a_second_late_at_the_shortest_limit() {
         let mut count = Count::new(s(1), s(0), 0);
         let looks = (1_u32..).map(|nth| period(s(1)) * nth);
         for at in looks.take_while(|at| *at < TURN + Duration::from_millis(500)) {
@@ -251,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn time_in_which_the_whole_process_stood_still_does_not_count() {
+    fn frozen_time_does_not_count() {
         let mut count = Count::new(s(30), s(0), 0);
         assert!((1..=20).all(|at| count.look(s(at), 0).is_none()));
         // Frozen for an hour, then 9 more seconds: 20 + 1 + 8.
@@ -260,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stalled_loop_is_ended_with_the_place_where_it_stands() {
+    fn stall_report_names_the_activity() {
         let pulse = Pulse::default();
         pulse.turn();
         pulse.doing(Doing::Deliver);
@@ -276,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_watchdog_that_is_let_go_ends_nothing() {
+    fn dropped_watchdog_does_not_fire() {
         let (end, ended) = mpsc::channel::<String>();
         let limit = Duration::from_secs(30);
         let watchdog =

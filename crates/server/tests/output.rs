@@ -1,10 +1,10 @@
-//! Commands whose standard output or standard error takes nothing.
+//! Commands whose standard output or standard error cannot be written.
 
 use std::fs::File;
 use std::process::{Command, Stdio};
 
 #[test]
-fn a_reader_who_has_gone_is_no_failure_and_a_full_disk_is_told() {
+fn closed_pipe_is_not_an_error_and_a_full_disk_is() {
     let dir = tempfile::TempDir::new().expect("a folder");
     let run = |command: &str, out: Stdio| {
         let mut program = Command::new(env!("CARGO_BIN_EXE_chatty-server"));
@@ -23,7 +23,7 @@ fn a_reader_who_has_gone_is_no_failure_and_a_full_disk_is_told() {
 }
 
 #[test]
-fn a_command_whose_words_for_people_nobody_reads_does_what_it_should() {
+fn command_succeeds_with_closed_standard_error() {
     let dir = tempfile::TempDir::new().expect("a folder");
     let run = |command: &str| {
         let (reader, gone) = std::io::pipe().expect("a pipe");

@@ -1,5 +1,5 @@
-//! A process whose loop stands still ends with the watchdog's exit code and its last words. The
-//! process is this test's own program, run again.
+//! A process with a stalled loop exits with the watchdog's exit code and report. The test runs its
+//! own executable as that process.
 
 use std::process::Command;
 use std::time::Duration;

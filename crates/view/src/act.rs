@@ -1,4 +1,4 @@
-//! What a person does, and what comes of it.
+//! Executes the user's actions and commands.
 
 mod habits;
 pub(crate) mod settings;
@@ -65,11 +65,12 @@ impl View {
         }
     }
 
-    /// Says what stands in the box, or does it. What cannot be said stays there.
+    /// Sends the draft, or executes it as a command. A draft that cannot be sent stays in the
+    /// composer.
     pub(crate) fn enter(&mut self) {
         let draft = self.draft().to_owned();
         let said = match grammar::parse(&draft) {
-            // `/away` alone, typed once more, ends it, as on IRC and in Slack.
+            // A second `/away` without a reason ends the away status, as on IRC and in Slack.
             Said::Away(Some(why)) if why.is_empty() && self.away.is_some() => Said::Away(None),
             // `#tea` alone opens a room from the list. Any other hashtag is a message.
             Said::Hashtag(name) if self.conversations.contains_key(&self.room_called(&name)) => {
@@ -79,7 +80,7 @@ impl View {
             said => said,
         };
         let Some(front) = self.front else {
-            // Before the first answer of a server there is nowhere to say it, so it waits.
+            // Until a server has responded there is no conversation to send it to, so it waits.
             if said == Said::Quit {
                 self.act(Action::Quit);
             }
@@ -102,7 +103,7 @@ impl View {
 
     fn carry_out(&mut self, front: ConversationId, said: Said, draft: &str) {
         if !matches!(said, Said::Errand(Errand::Password(_))) {
-            // Anything else that is typed gives up a change of password that was begun.
+            // Any other input cancels a password change in progress.
             self.affairs.begun = Default::default();
         }
         let name = self.conversations.get(&front).map(|c| c.name.clone()).unwrap_or_default();
@@ -155,7 +156,7 @@ impl View {
             },
             Said::Rooms => self.ask(front, Asked::Rooms, Ask::Rooms),
             Said::Status => self.ask(front, Asked::Status, Ask::Status),
-            // In columns, so as it stands.
+            // The help is laid out in columns, so show it preformatted.
             Said::Help(about) => {
                 let text = match about.as_deref() {
                     None => help::text(&help::here(self.rank_in_front())),
@@ -219,7 +220,7 @@ impl View {
         }
     }
 
-    /// What is said about the room in front.
+    /// Executes a command about the active room.
     fn carry_out_in(&mut self, front: ConversationId, id: RoomId, room: String, said: Said) {
         match said {
             Said::Topic(text) => {
@@ -256,8 +257,8 @@ impl View {
         self.tell(front, EntryKind::Error, text.into());
     }
 
-    /// The last line that somebody said, with these words in it if there are any. Those of ignored people do not count,
-    /// but can be taken down by their words: `/pins` shows them.
+    /// The latest message that contains these words, if any are given. Ignored users' messages are
+    /// skipped, except for unpinning by their text, because `/pins` shows them.
     fn find_line(
         &self,
         conv: ConversationId,
@@ -275,7 +276,8 @@ impl View {
         Some((found.who.as_ref()?.0, found.mid?))
     }
 
-    /// The conversation of that name. With `@` it is the one with that person, if it is in the list.
+    /// The conversation with this name. With `@`, it is the direct conversation with that user, if
+    /// listed.
     fn named(&self, name: &str) -> ConversationId {
         let Some(nick) = name.strip_prefix('@') else { return self.room_called(name) };
         let is_his = |(conv, c): &(&ConversationId, &Conversation)| {

@@ -1,5 +1,6 @@
-//! What a person settles on pages of their own, beside the conversations: his account and its devices, links that let
-//! people in, and who and what there is in the cluster. The answers stand here for the face to show.
+//! Account and administration screens outside the conversations: the account and its devices,
+//! invitations, and the cluster's users and rooms. The results are stored here for the front end to
+//! show.
 
 pub mod errands;
 pub(crate) mod places;
@@ -29,7 +30,7 @@ use crate::model::{
 pub use crate::released::Affair;
 use crate::view::View;
 
-/// What is asked for again once something is done.
+/// What to reload after a request succeeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Then {
     Nothing,
@@ -39,7 +40,7 @@ pub(crate) enum Then {
     Invitations,
 }
 
-/// Asks that belong to no conversation.
+/// The conversation ID for requests that belong to no conversation.
 pub(crate) const NOWHERE: ConversationId = ConversationId::Room(RoomId::cluster());
 
 impl View {
@@ -49,7 +50,7 @@ impl View {
     }
 
     pub(crate) fn settle(&mut self, affair: AccountAction) {
-        // Whatever failed before was told where it was asked for.
+        // Any earlier failure was already shown where it was requested.
         self.affairs.status = RequestStatus::Idle;
         match affair {
             AccountAction::Register(name, password) => {
@@ -138,7 +139,7 @@ impl View {
             }
             Then::Account => {
                 self.ask_feature(NOWHERE, Asked::Look, &Devices {});
-                // Nobody is behind the last account, and only the owner is told so.
+                // No user follows the last account, and only the owner gets that empty answer.
                 let nobody = PeopleOfCluster::People(AccountId::new(u128::MAX));
                 self.ask_feature(NOWHERE, Asked::Owner, &nobody);
             }
@@ -159,7 +160,8 @@ impl View {
         self.look_at(then);
     }
 
-    /// Keeps what the servers tell of a person's affairs. Lists come in pieces, and begin anew with the first.
+    /// Stores account and administration updates. Lists arrive in chunks, and restart with the
+    /// first.
     pub(crate) fn on_affairs(&mut self, fact: &Fact) {
         let affairs = &mut self.affairs;
         if crate::invitations::store(affairs, fact) || crate::passwords::store(affairs, fact) {

@@ -1,4 +1,4 @@
-//! What was asked of the servers, and what becomes of the answers.
+//! The view's pending requests, and the handling of their responses.
 
 use chatty_core::chat::features::TopicLine;
 use chatty_core::client::{Answer, Failure, Ticket};
@@ -16,85 +16,85 @@ use crate::model::{ConversationId, Directory, EntryKind, RequestStatus};
 use crate::rooms::UNLISTED;
 use crate::view::{Ahead, Following, View};
 
-/// Why something was asked.
+/// Why a request was sent, which determines how its response is handled.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Asked {
-    /// For its effect alone; only a failure is told.
+    /// For its effect only. Only a failure is shown.
     Nothing,
-    /// The same, and it is told in these words when it is done.
+    /// For its effect, with this confirmation shown on success.
     Done(String),
-    /// The same for what makes older tokens of my account worthless.
+    /// Like `Done`, for a change that invalidates the account's older tokens.
     Renewed(String),
-    /// To be told what this account has.
+    /// To follow the account's conversations.
     Follow,
-    /// To have a room's lines.
+    /// To open a room.
     Open,
-    /// Lines before that key, or the newest.
+    /// To load the entries before this key, or the newest.
     Page(Option<Key>),
-    /// Who goes by a name, to go to him, and to say that text first.
+    /// To look up a user and open their conversation, sending this text first.
     Person(Option<String>),
-    /// Who that is, to hear nothing of him any more, or again.
+    /// To look up a user to ignore or unignore.
     Ignore(chatty_core::chat::features::settings::Switch),
-    /// What those whom I ignore are called now.
+    /// To look up the current names of ignored users.
     Ignored(Ignored),
-    /// To come in by an invitation.
+    /// To accept an invitation.
     Accept,
-    /// Who that is, to shut him out of the cluster for this reason.
+    /// To look up a user to suspend for this reason.
     Suspend(String),
-    /// To settle that. First it is asked who it is about, or which devices there are.
+    /// To look up the user or the devices that this command needs.
     Errand(Errand),
-    /// Which rooms the cluster has after the first `behind`, and what for.
+    /// To list the cluster's rooms after the first `behind`, for this action.
     Places { care: Care, behind: usize },
-    /// To go by another name.
+    /// To change the nickname.
     Nick,
     /// To leave a room, or to delete it.
     Leave,
-    /// To know whether there was a room that is being joined.
+    /// To learn whether a room being joined already existed.
     Known,
-    /// To make a room of that name, and go there.
+    /// To create a room with this name and open it.
     Made(String),
     /// To create a room from a form.
     CreateRoom(NewRoom),
     /// To load the room directory.
     Directory,
-    /// To give a room that name.
+    /// To rename a room to this name.
     Renamed(String),
-    /// To tell it.
+    /// To show a room's participants.
     Who,
-    /// To tell them.
+    /// To show the room list.
     Rooms,
-    /// To tell it.
+    /// To show the topic.
     Topic,
-    /// Which line set the present topic.
+    /// To load the event that set the current topic.
     Set,
-    /// Who set that topic of that room, to tell both.
+    /// To show this room's topic with its author.
     TopicLine { room: String, topic: String },
-    /// To tell it.
+    /// To show the servers' status.
     Status,
-    /// To tell them.
+    /// To show the pinned messages.
     Pins,
-    /// To go there.
+    /// To create a group and open it.
     Group,
-    /// To tell the link that is made.
+    /// To show a new invitation link.
     Links,
     /// To show the list of invitations.
     Invitations,
     /// To show the password reset link for the user of this name.
     ResetLink(String),
-    /// To tell who is in the cluster.
+    /// To show the cluster's users.
     Residents,
-    /// To have something settled, and to look at that then.
+    /// To perform an account action, and then reload this data.
     Settle(Then),
-    /// To show or mark something. A failure is told to nobody: nobody waits for it.
+    /// To load or mark something in the background. Nobody waits for it, so a failure is not shown.
     Look,
-    /// To know whether the cluster is mine.
+    /// To learn whether the user owns the cluster.
     Owner,
 }
 
 impl View {
     pub(crate) fn on_answer(&mut self, ticket: Ticket, answer: Answer) {
         let Some((conv, asked)) = self.asked.remove(&ticket) else { return };
-        // None: its person went elsewhere meanwhile, and is left there.
+        // `None` if the user has switched conversations since, in which case they stay there.
         let ahead = self.take_ahead(ticket);
         match (asked, answer) {
             (Asked::Done(text), _) => self.tell(conv, EntryKind::Info, text),
@@ -144,7 +144,7 @@ impl View {
                 if self.draft().is_empty() {
                     self.go(ConversationId::Room(opened.room.id));
                 } else {
-                    // Somebody who is writing goes on writing there.
+                    // Do not switch away from a user who is typing.
                     let text = format!(
                         "You joined {}. It is in your conversation list.",
                         opened.room.name
@@ -204,7 +204,7 @@ impl View {
             (Asked::Pins, Answer::Page(page)) => {
                 self.tell(conv, EntryKind::Info, lists::pinned(&page.lines));
             }
-            // Done, or the answer to something else: a server's mistake that harms nothing.
+            // Either `Done`, or a mismatched response, which is a harmless server error.
             _ => {}
         }
     }
@@ -219,11 +219,11 @@ impl View {
         let ahead = self.take_ahead(ticket);
         self.not_met(unsaid, ahead);
         let why = self.client.refusals().why(ticket, failure).filter(|_| failure.is_certain());
-        // Servers of the first release answer so whenever something does not exist.
+        // First-release servers give this answer whenever something does not exist.
         let is_too_old = matches!(why, Some(Why::Unknown | Why::UnknownRequest));
         match asked {
             Asked::Follow if is_too_old => return self.followed(Following::No),
-            // A slow server is asked again. So is the next one, anyway.
+            // Retry with a slow server. The next server is asked in any case.
             Asked::Follow => {
                 let is_newest = ticket == self.follow && !failure.is_certain();
                 if is_newest && self.client.server().is_some() {
@@ -252,7 +252,7 @@ impl View {
                 return;
             }
             Asked::Settle(_) => {
-                // While somebody logs in as another account, older answers do not count.
+                // Ignore older responses while the user logs in to another account.
                 if self.affairs.status != RequestStatus::LoggingIn {
                     self.affairs.status = RequestStatus::Failed(failure.to_string());
                 }
@@ -273,16 +273,17 @@ impl View {
             Asked::TopicLine { room, topic } => {
                 return self.tell(conv, EntryKind::Info, lists::topic(&room, &topic, None, 0));
             }
-            // Only the cluster's owner deletes a room that is not in his list.
+            // Only the cluster's owner can delete a room that is not in their list.
             Asked::Places { care: Care::Delete(_), .. }
                 if is_too_old || why == Some(Why::Forbidden) =>
             {
                 return self.tell(conv, EntryKind::Error, UNLISTED.into());
             }
             Asked::Leave if why == Some(Why::NotIn) => return self.was_left(conv),
-            // It may be another one than that in front.
+            // The conversation may not be the active one.
             Asked::Leave => return self.tell_front(EntryKind::Error, failure.to_string()),
-            // Older servers know nothing of people, of being away, or of marks in rooms. Or the room is closed already.
+            // Older servers do not support member lists, away status or room read markers. Or the
+            // room is already closed.
             Asked::Nothing if is_too_old || why == Some(Why::NotIn) => return,
             _ => {}
         }
@@ -296,7 +297,7 @@ impl View {
         }
     }
 
-    /// Says to a person what was to be said to him, and puts him in front.
+    /// Sends any pending text to a user, and makes their conversation active.
     fn meet(&mut self, person: &Participant, text: Option<String>, ahead: Option<Ahead>) {
         let conv = ConversationId::Person(person.account);
         self.conversation(conv, &person.nick).name.clone_from(&person.nick);

@@ -1,15 +1,15 @@
-//! What Tab makes of a word that was begun.
+//! Tab completion.
 
 use chatty_core::types::visible::is_invisible;
 
 use crate::grammar::{password_at, wants_room};
 use crate::text::folded;
 
-/// What the word before the cursor may become, in the order of the names: of the people, the last speaker should come
-/// first. `before` is all that stands before the cursor.
+/// The completions for the word before the cursor, in the order of the given names. Users should be
+/// ordered by who spoke last. `before` is all the text before the cursor.
 ///
-/// A command follows a slash at the beginning, a room follows `#` or a command that wants one, and a person follows `@`
-/// or nothing. The mark stays before the name. A password is never completed.
+/// A leading slash completes a command. `#`, or a command that takes a room, completes a room. `@`
+/// or no prefix completes a user. The prefix is kept. Passwords are never completed.
 pub fn complete<'c, 'r, 'p>(
     before: &str,
     commands: impl Iterator<Item = &'c str>,
@@ -32,7 +32,7 @@ pub fn complete<'c, 'r, 'p>(
     }
 }
 
-/// The names that begin like this, in small or capital letters, with their mark.
+/// The names that start with this word, ignoring case, with their prefix mark.
 fn begun<'a>(names: impl Iterator<Item = &'a str>, mark: &str, word: &str) -> Vec<String> {
     let begins = |name: &str| {
         let mut letters = name.chars().flat_map(folded);
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn commands_are_completed_at_the_beginning_alone() {
+    fn commands_complete_only_at_line_start() {
         assert_eq!(found("/JO"), ["/join"]);
         assert_eq!(
             found(" /un"),
@@ -66,14 +66,14 @@ mod tests {
     }
 
     #[test]
-    fn rooms_are_completed_after_their_mark_and_after_what_wants_one() {
+    fn rooms_complete_after_hash_or_room_command() {
         assert_eq!(found("come to #TE"), ["#tea", "#Teapot"]);
         assert_eq!(found("/leave te"), ["tea", "Teapot"]);
         assert_eq!(found("/j #l"), ["#lobby"]);
     }
 
     #[test]
-    fn people_are_completed_anywhere_else_whoever_spoke_last_first() {
+    fn users_complete_elsewhere_in_given_order() {
         assert_eq!(found("t"), ["Tom", "tea_lady"]);
         assert_eq!(found("hey @T"), ["@Tom", "@tea_lady"]);
         assert_eq!(found("/msg t"), ["Tom", "tea_lady"]);
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn no_word_becomes_nothing() {
+    fn empty_word_has_no_completions() {
         assert!(found("").is_empty());
         assert!(found("/join ").is_empty());
     }

@@ -1,4 +1,4 @@
-//! One conversation: its lines, what is new in it, who is there, and what is half said in it.
+//! One conversation: its timeline, unread counts, members and draft.
 
 use std::collections::BTreeMap;
 
@@ -15,71 +15,71 @@ use crate::timeline::{LINES_ASIDE_MAX, Timeline};
 use crate::topic::RoomTopic;
 use crate::view::Divider;
 
-/// See the module.
+/// The view's state of one room or direct conversation.
 #[derive(Clone, Debug)]
 pub(crate) struct Conversation {
     pub(crate) name: String,
-    /// Whether its id is the one by which the servers know it, and no guess: see `rooms.rs`.
+    /// Whether its ID came from a server and is not a guess: see `rooms.rs`.
     pub(crate) has_its_id: bool,
     pub(crate) topic: RoomTopic,
     pub(crate) pins: u16,
     pub(crate) lines: Timeline,
     pub(crate) crowd: MemberList,
-    /// Who may come in and write; `None` until a server tells.
+    /// The room's settings, or `None` until a server sends them.
     pub(crate) rules: Option<Rules>,
-    /// Who may come in, as it stands in the list.
+    /// The join policy according to the conversation list.
     pub(crate) door: Door,
-    /// What I may do there; `None` until a server tells.
+    /// The user's rank, or `None` until a server sends it.
     pub(crate) rank: Option<Rank>,
-    /// Why I may not write there; empty: I may.
+    /// Why the user cannot post; empty if they can.
     pub(crate) silence: String,
     pub(crate) draft: String,
     /// Whether the user has been asked to confirm this draft.
     pub(crate) is_confirming: bool,
     pub(crate) standing: Standing,
-    /// How to open it. Somebody who wanted to join it while no server answered joins it as soon as one does.
+    /// How to open it. A join requested while offline happens as soon as a server responds.
     pub(crate) mode: Mode,
-    /// Whether there was no such room when I went there.
+    /// Whether the room did not exist when the user opened it.
     pub(crate) is_made: bool,
     pub(crate) news: News,
-    /// What my account has read of it, if there may be more new lines than are counted.
+    /// The account's read position, if the unread count may be incomplete.
     pub(crate) read_upto: Option<ReadUpto>,
-    /// Up to here its lines were on a screen in front of somebody.
+    /// The key up to which the user has seen it on screen.
     pub(crate) read: Option<Key>,
-    /// How much of that the servers were told, and when.
+    /// The read position last reported to the servers, and when.
     pub(crate) marked: Option<(Key, Time)>,
-    /// The last line that came late, above `read`, and that nobody has seen.
+    /// The last unseen message that arrived late, before `read`.
     pub(crate) late: Option<Key>,
-    /// Where the new lines began when it came in front.
+    /// Where the unread messages started when it became active.
     pub(crate) divider: Option<Divider>,
-    /// The last line that a notification was about.
+    /// The last message that caused a notification.
     pub(crate) called_at: Option<Key>,
-    /// The last line that any server told of in the list.
+    /// The last message that any server reported in the conversation list.
     pub(crate) last: Option<Key>,
     /// How many entries it retains while it isn't active.
     pub(crate) entries_max: usize,
-    /// When it was last in front: the one that was not for the longest time is closed first.
+    /// When it was last active. The least recently active is closed first.
     pub(crate) visited: u64,
-    /// The newest ticket when the servers last told of it; `None` if they never did, or if it is gone.
+    /// The newest ticket when a server last listed it. `None` if it was never listed or is gone.
     pub(crate) told: Option<Ticket>,
-    /// The last request for what this account has, at the time when the room's people were asked for.
+    /// The latest follow request at the time that the member list was requested.
     pub(crate) watched: Ticket,
 }
 
-/// How this session takes part in it.
+/// This session's relationship to a conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// It is in the list, and nothing of it is here.
+    /// It is listed, but nothing of it is loaded.
     Listed,
-    /// Its lines are on their way.
+    /// Its history is loading.
     Opening,
-    /// What happens in it comes by itself.
+    /// It receives live events.
     Open,
-    /// Somebody put me out, or I left on another device; why.
+    /// The user was removed or left on another device, for this reason.
     Out(String),
 }
 
-/// What is new in it, counted by the servers, or by this session if they do not count.
+/// A conversation's unread counts, from the servers, or from this session if they do not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct News {
     pub(crate) unread: u8,
@@ -89,14 +89,14 @@ pub(crate) struct News {
 }
 
 impl News {
-    /// One more line.
+    /// Counts one more message.
     pub(crate) fn add(&mut self, key: Key, calls: bool) {
         self.unread = self.unread.saturating_add(1).min(COUNTED_MAX);
         self.calls = self.calls.saturating_add(u8::from(calls)).min(COUNTED_MAX);
         self.first = Some(self.first.map_or(key, |first| first.min(key)));
     }
 
-    /// Everything was seen.
+    /// Marks everything as read.
     pub(crate) const fn clear(&mut self) {
         (self.unread, self.calls, self.first) = (0, 0, None);
     }
@@ -140,19 +140,20 @@ impl Conversation {
         }
     }
 
-    /// How a server is told of this room, so that it takes no other one with the same name.
+    /// How to refer to this room in a request, so that the server does not pick another with the
+    /// same name.
     pub(crate) fn said(&self, room: RoomId) -> String {
-        // Its name may be another room's by now, and no server has told so yet.
+        // Its name may belong to another room by now without a server having said so.
         if self.has_its_id { by_id(room, &self.name) } else { named(room, &self.name) }
     }
 
-    /// Whether somebody who sees everything up to that line sees all that came late.
+    /// Whether seeing everything up to this key includes all late messages.
     pub(crate) fn has_late(&self, upto: Key) -> bool {
         self.late.is_some_and(|late| late <= upto)
     }
 
-    /// The lines to mark: the last of each log that was seen and is not marked. One for each, because lines of
-    /// different logs have no order among each other.
+    /// The keys to mark as read: the last seen but unmarked entry of each log, because logs are not
+    /// ordered relative to each other.
     pub(crate) fn to_mark(&self) -> Vec<Key> {
         let Some(read) = self.read else { return Vec::new() };
         let marked = self.marked.map(|(key, _)| key);
@@ -168,13 +169,13 @@ impl Conversation {
     }
 }
 
-/// Joins two drafts of one place: a line each.
+/// Joins two drafts of one conversation with a line break.
 pub(crate) fn joined(half: String, more: String) -> String {
     let gap = if half.is_empty() || more.is_empty() { "" } else { "\n" };
     half + gap + &more
 }
 
-/// The room under which a conversation is kept.
+/// The room ID under which a conversation is stored.
 pub(crate) fn room_of(conv: ConversationId, me: AccountId) -> RoomId {
     match conv {
         ConversationId::Room(room) => room,

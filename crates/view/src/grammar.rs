@@ -1,5 +1,5 @@
-//! What people type: one grammar for all faces. It knows the words of irssi, WeeChat, Slack, Discord and
-//! Teams, and takes nothing for a command that may have been meant as a text.
+//! The input grammar shared by all front ends. It accepts the commands of irssi, WeeChat, Slack,
+//! Discord and Teams, and never takes a possible message for a command.
 
 mod table;
 
@@ -16,102 +16,103 @@ pub(crate) use table::{ALSO, OPS, OWNER, rows_of, unknown, wants_room};
 pub use table::{COMMANDS, Command, commands};
 use table::{known, short, usage, words};
 
-/// What a person typed. Names of rooms come without their `#`, and those of people without their `@`. Where both may
-/// stand, people keep the `@`.
+/// A parsed line of input. Room names come without their `#`, and nicknames without their `@`.
+/// Where both are allowed, nicknames keep the `@`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Said {
-    /// Nothing, or blanks.
+    /// Empty or only whitespace.
     Nothing,
-    /// Something to say in the conversation in front.
+    /// A message for the active conversation.
     Text(String),
-    /// The same as an action or as a notice: `/me waves`.
+    /// A message sent as an action or notice: `/me waves`.
     Marked(Manner, String),
-    /// Go to a room, and join it if need be: `/join tea`.
+    /// Open a room, joining it if necessary: `/join tea`.
     Room(String),
     /// `#tea` alone: opens that room if it is in the list, and is a message otherwise.
     Hashtag(String),
-    /// Leave the conversation in front, or that one.
+    /// Leave the active or named conversation.
     Leave(Option<String>),
-    /// Close the conversation in front if it is one with somebody: `/q` or `/query` alone.
+    /// Close the active conversation if it is a direct one: `/q` or `/query` alone.
     Close,
-    /// Go to somebody, and say that to him if there is a text: `/msg`, `/query`, `/dm`.
+    /// Open a direct conversation, and send the text if there is one: `/msg`, `/query`, `/dm`.
     Person(String, Option<String>),
-    /// Say that in another room, and go there: `/msg #tea hello`.
+    /// Send a message to another room and switch to it: `/msg #tea hello`.
     In(String, String),
-    /// Be away, for this reason, which may be empty; `None`: be back.
+    /// Go away with this reason, which may be empty, or come back if `None`.
     Away(Option<String>),
-    /// Go by another name.
+    /// Change the nickname.
     Nick(String),
-    /// Tell the topic, or set it; empty: take it away.
+    /// Show or set the topic. An empty one removes it.
     Topic(Option<String>),
-    /// Put somebody out of the room in front, and why.
+    /// Kick a user from the active room, with a reason.
     Kick(String, String),
-    /// Make somebody op of the room in front, or not.
+    /// Grant or revoke the moderator role in the active room.
     Role(String, Rank),
-    /// Make a room, even if its name is an old one of another room.
+    /// Create a room, even if the name is an old name of another room.
     Make(String),
-    /// Give the room in front another name.
+    /// Rename the active room.
     Rename(String),
-    /// Delete a room with all that was said in it. It has to be named.
+    /// Delete a room and all its messages. The room must be named.
     Delete(String),
-    /// Who is in the room in front, or in that one.
+    /// List the participants of the active or named room.
     Who(Option<String>),
-    /// The rooms there are.
+    /// List the rooms.
     Rooms,
-    /// The pinned lines.
+    /// List the pinned messages.
     Pins,
-    /// Pin the last line, or the last one with that text in it, or take it down.
+    /// Pin or unpin the last message, or the last one that contains this text.
     Pin(Option<String>, Switch),
-    /// Mute the conversation in front or that one, or not.
+    /// Mute or unmute the active or named conversation.
     Mute(Option<String>, Switch),
-    /// Hear nothing of somebody, or hear him again; `None`: tell whom I ignore.
+    /// Ignore or unignore a user. `None` lists the ignored users.
     Ignore(Option<String>, Switch),
-    /// Have a word call me, or no longer; `None`: tell which words do.
+    /// Add or remove a highlight word. `None` lists them.
     Word(Option<String>, Switch),
-    /// Go to a conversation of the list: by its number there, or by its name.
+    /// Switch to a listed conversation by number or name.
     Listed(String),
-    /// Take off the screen what this program told.
+    /// Clear local responses from the screen.
     Clear,
-    /// Look after the room in front, or make a private one.
+    /// Moderate the active room, or create a private one.
     Order(Order),
-    /// Let somebody into another room.
+    /// Admit a user to another room.
     LetIn(String, String),
-    /// Settle something about people, or about my account.
+    /// A command about a user or the user's own account.
     Errand(Errand),
-    /// Keep the account under that name, with that password.
+    /// Register the account with this name and password.
     Register(String, Option<Secret>),
-    /// Be the account of that name.
+    /// Log in to the account with this name.
     Login(String, Option<Secret>),
-    /// Own the cluster, by this link.
+    /// Claim ownership of the cluster with this link.
     Own(String),
-    /// Make a link into the room in front, for this many people.
+    /// Create an invitation to the active room for this many users.
     Link(Option<String>),
-    /// The same into the cluster alone.
+    /// Create an invitation to the cluster only.
     ClusterLink(Option<String>),
-    /// Come in by this link.
+    /// Accept this invitation.
     Accept(String),
     /// List invitations, or revoke those that these arguments name.
     Invitations(String),
     /// Set the chat's name; `None`: show it.
     ChatName(Option<String>),
-    /// Everybody in the cluster.
+    /// List all users of the cluster.
     Residents,
-    /// All its rooms.
+    /// List all rooms of the cluster.
     Places,
-    /// Shut somebody out of the cluster, and why.
+    /// Suspend a user, with a reason.
     Suspend(String, String),
-    /// The servers.
+    /// Show the servers' status.
     Status,
     /// Help, on one command or on all.
     Help(Option<String>),
-    /// Leave.
+    /// Quit the program.
     Quit,
-    /// Not understood: what was wrong, and what to do.
+    /// Invalid input, with a message that says what to do.
     Wrong(String),
 }
 
-/// Where the password begins in a line that is being typed. A face shows dots from there on, and does not keep the
-/// line. It is found even if the command is misspelt, or a blank slipped in behind the slash.
+/// The offset at which a password starts in a line being typed. A front end masks the rest, and
+/// keeps the line out of its history. It is found even if the command is misspelt or a space
+/// follows the slash.
 pub fn password_at(line: &str) -> Option<usize> {
     let after = line.trim_start_matches(is_invisible).strip_prefix('/')?;
     let (typed, rest) = after.trim_start_matches(is_invisible).split_once(char::is_whitespace)?;
@@ -133,7 +134,7 @@ pub fn password_at(line: &str) -> Option<usize> {
     Some(line.len() - password.trim_start().len())
 }
 
-/// On IRC, people tell this one their passwords. Here it is nobody, and anybody could take the name.
+/// IRC users send their passwords to this name. Here it is not a service, and anyone could take it.
 const NICKSERV: &str = "nickserv";
 
 /// IRC commands that take a password. None of them exists here.
@@ -165,11 +166,11 @@ fn is_nickserv(name: &str) -> bool {
     name.trim_end_matches([':', ',']).eq_ignore_ascii_case(NICKSERV)
 }
 
-/// The answer to a line that is no command, but may have a password in it.
+/// The error for a line that is not a command but may contain a password.
 const PERHAPS_A_PASSWORD: &str = "Not sent, because it may contain a password. To log in: /login \
                                   NAME PASS. To send it as a message, start with two slashes.";
 
-/// What a line says. It is gone through a fixed number of times, so a long one costs no more than its length.
+/// Parses a line of input, in linear time.
 pub fn parse(line: &str) -> Said {
     let mut said = parse_trimmed(line);
     // Trailing spaces are part of a password, as they are at a prompt or in a form.
@@ -185,10 +186,10 @@ pub fn parse(line: &str) -> Said {
 
 fn parse_trimmed(line: &str) -> Said {
     let line = line.trim_end();
-    // Pasted text may bring invisible marks along.
+    // Pasted text may contain invisible characters.
     let bare = line.trim_start_matches(is_invisible);
     let said = match bare.strip_prefix('/') {
-        // Anything that is no command is a text. But a password must not be said by a slip.
+        // Anything that is not a command is a message, but a typo must not send a password.
         Some(after) => after_slash(after)
             .or_else(|| password_at(bare).map(|_| Said::Wrong(PERHAPS_A_PASSWORD.to_owned()))),
         None if bare.is_empty() => Some(Said::Nothing),
@@ -203,19 +204,20 @@ fn hashtag(bare: &str) -> Option<Said> {
     (!name.contains(is_invisible)).then(|| Said::Hashtag(name.to_owned()))
 }
 
-/// What a line says that begins with a slash; `None`: it is a text, slash and all.
+/// Parses a line that starts with a slash. `None` means that it is a message, including the slash.
 fn after_slash(after: &str) -> Option<Said> {
     if after.is_empty() {
         return Some(Said::Help(None));
     }
     if after.starts_with('/') {
-        // `//text` says `/text`, but `// a comment` and a line of slashes are what they are.
+        // `//text` sends `/text`, but `// a comment` and a line of slashes are sent unchanged.
         let text = after.trim_start_matches('/');
         let is_escaped = !text.is_empty() && !text.starts_with(char::is_whitespace);
         return is_escaped.then(|| Said::Text(after.to_owned()));
     }
     if let Some((first, _)) = after.split_once('\n') {
-        // Several lines are a text. But what was meant for one person, or is a password, is not said to a room.
+        // Multi-line input is a message. But a direct message or a password must not be sent to a
+        // room.
         let is_said = matches!(
             command(first),
             Some(
@@ -259,13 +261,13 @@ fn command(after: &str) -> Option<Said> {
     )))
 }
 
-/// Names that people type who talk about computers: `/etc` is no mistyped command.
+/// Common directory names, so that `/etc` is not taken for a mistyped command.
 const FOLDERS: [&str; 19] = [
     "bin", "boot", "dev", "etc", "home", "lib", "media", "mnt", "opt", "proc", "root", "run",
     "sbin", "srv", "sys", "tmp", "usr", "var", "Users",
 ];
 
-/// What that command says with what follows it, or what is wrong.
+/// Parses a known command's arguments, or returns an error message.
 fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
     let (first, more) = split(rest);
     let some = |text: &str| (!text.is_empty()).then(|| text.to_owned());
@@ -281,7 +283,7 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
         "msg" if first.starts_with('#') => Said::In(room(command, first)?, more.to_owned()),
         "msg" => Said::Person(person(command, first)?, some(more)),
         "join" if first.starts_with('@') => Said::Person(person(command, first)?, None),
-        // After `#room`, IRC has a password: no room has one here.
+        // On IRC a channel key can follow `#room`. Rooms have none here.
         "join" | "nick" | "new" | "rename" if !more.is_empty() && !first.starts_with('#') => {
             let name = rest.split_whitespace().collect::<Vec<&str>>().join("-");
             return Err(format!("Names can't contain spaces. Try /{command} {}", short(&name)));
@@ -347,7 +349,7 @@ fn carried_out(command: &str, rest: &str) -> Result<Said, String> {
     })
 }
 
-/// What `/mode +o bob` and the like do on IRC. All other modes are settings of a room.
+/// Translates IRC's `/mode +o bob` and similar. All other modes are room settings.
 fn mode(mode: &str, whom: &str) -> Result<Said, String> {
     let (nick, _) = split(whom);
     Ok(match mode {
@@ -359,12 +361,12 @@ fn mode(mode: &str, whom: &str) -> Result<Said, String> {
     })
 }
 
-/// The room that must follow the command.
+/// A required room argument.
 fn room(command: &str, typed: &str) -> Result<String, String> {
     place(command, typed)?.ok_or_else(|| incomplete(command))
 }
 
-/// The conversation that may follow the command.
+/// An optional conversation argument.
 pub(crate) fn place(command: &str, typed: &str) -> Result<Option<String>, String> {
     match typed.trim_matches(is_invisible).trim_start_matches('#') {
         "" if typed.is_empty() => Ok(None),
@@ -373,7 +375,7 @@ pub(crate) fn place(command: &str, typed: &str) -> Result<Option<String>, String
     }
 }
 
-/// The person who must follow the command.
+/// A required nickname argument.
 pub(crate) fn person(command: &str, typed: &str) -> Result<String, String> {
     let name = typed.trim_matches(is_invisible);
     if name.starts_with('#') {

@@ -1,31 +1,32 @@
-//! The help: on the conversation in front, without what cannot be done there; on one heading; or on one command.
+//! Help: for the commands available in the active conversation, for one heading, or for one
+//! command.
 
 use chatty_core::event::Rank;
 use chatty_core::types::visible::is_invisible;
 
 use crate::grammar::{ALSO, COMMANDS, Command, OPS, OWNER, commands, rows_of, unknown};
 
-/// Headings of commands that most people do not need, and who needs them.
+/// The headings of commands that most users do not need, and who does.
 const FOR_SOME: [(&str, &str); 3] = [
     (OPS, "commands for room moderators"),
     (OWNER, "invitations and owner commands"),
     (ALSO, "irssi, WeeChat, Slack commands"),
 ];
-/// Commands that concern a room.
+/// Commands that need a room.
 const OF_ROOMS: &str = "/topic";
 
-/// What is typed, and what that does.
+/// A row of the help: what to type, and what it does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Told {
-    /// The heading, if this command is the first one below it; else empty.
+    /// The heading if this is the first row under it, and otherwise empty.
     pub heading: &'static str,
-    /// One command, or some that belong together.
+    /// One command, or several related ones.
     pub typed: String,
     /// What they do.
     pub does: &'static str,
 }
 
-/// What can be typed with that rank; `None`: no room is in front.
+/// The commands available with this rank. `None` means that no room is active.
 pub fn here(rank: Option<Rank>) -> Vec<Told> {
     let offered: Vec<&str> = commands(rank.unwrap_or(Rank::Member)).collect();
     let fits = |command: &&Command| {
@@ -44,13 +45,13 @@ pub fn here(rank: Option<Rank>) -> Vec<Told> {
     told
 }
 
-/// The commands that only some need, by their heading.
+/// The commands under a heading that only some users need.
 pub fn for_some(heading: &str) -> Option<Vec<Told>> {
     let is_asked = |(group, _): &&(&str, &str)| group.to_lowercase() == heading.to_lowercase();
     FOR_SOME.iter().find(is_asked).map(|(group, _)| under(group))
 }
 
-/// All commands under a heading, in small or capital letters.
+/// All commands under a heading, ignoring case.
 fn under(heading: &str) -> Vec<Told> {
     let heading = heading.to_lowercase();
     told(COMMANDS.iter().filter(|command| command.group.to_lowercase() == heading))
@@ -86,7 +87,8 @@ fn told(commands: impl Iterator<Item = &'static Command>) -> Vec<Told> {
     told.collect()
 }
 
-/// The same in columns, for a face without a help page of its own. It must be shown as [`crate::Span::Block`].
+/// Formats rows in columns, for a front end without its own help screen. It must be shown as
+/// [`crate::Span::Block`].
 pub(crate) fn text(told: &[Told]) -> String {
     let row = |Told { heading, typed, does }: &Told| {
         format!("{heading:<7}{typed:<38}{does}").trim_end().to_owned()
@@ -103,14 +105,14 @@ mod tests {
         told.into_iter().map(word).collect()
     }
 
-    /// The commands that are told only to the higher rank.
+    /// The commands that are listed only for the higher rank.
     fn more(rank: Option<Rank>, less: Option<Rank>) -> Vec<String> {
         let less = words(here(less));
         words(here(rank)).into_iter().filter(|word| !less.contains(word)).collect()
     }
 
     #[test]
-    fn the_help_fits_what_is_in_front() {
+    fn help_matches_rank_in_active_conversation() {
         assert_eq!(more(Some(Rank::Member), None), ["/topic"]);
         assert_eq!(more(Some(Rank::Founder), Some(Rank::Op)), ["/transfer", "/delete"]);
         let for_ops = more(Some(Rank::Op), Some(Rank::Member));
@@ -118,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_some_need_is_asked_for_by_its_heading() {
+    fn specialist_commands_are_listed_by_heading() {
         assert!(words(for_some("ops").unwrap()).contains(&"/ban".to_owned()));
         assert!(words(for_some("OWNER").unwrap()).contains(&"/suspend".to_owned()));
         assert_eq!(for_some("join"), None);
@@ -131,7 +133,7 @@ mod tests {
         assert!(help.lines().count() <= 22, "two rows are the prompt's:\n{help}");
         let all = FOR_SOME.map(|(heading, _)| text(&under(heading))).join("\n") + "\n" + &help;
         assert!(all.lines().all(|line| line.chars().count() <= 80), "{all}");
-        // A blank stands behind each.
+        // Each usage is followed by a space.
         let is_told = |row: &Command| all.contains(&format!("{} ", row.usage));
         assert!(COMMANDS.iter().all(is_told), "{all}");
     }

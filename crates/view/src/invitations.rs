@@ -29,7 +29,7 @@ fn parse(arguments: &str) -> Result<Option<RevokeInvitations>, String> {
     }
 }
 
-/// Stores a fact about invitations or the chat. Returns whether it was one.
+/// Stores an update about invitations or the chat. Returns whether it was one.
 pub(crate) fn store(state: &mut AccountState, fact: &Fact) -> bool {
     if let Some(created) = CreatedInvitation::read(fact) {
         state.links = created.links;

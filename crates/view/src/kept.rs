@@ -1,39 +1,40 @@
-//! What outlives the program: drafts, and where its person was; and names, until a server tells them.
+//! State that survives a restart: drafts, the active conversation, and names to show until a server
+//! sends them.
 //!
-//! Messages that were said and are not safe yet are the client machine's to keep (its journal).
+//! Unacknowledged messages are stored by the client state machine, in its journal.
 
 use chatty_core::id::{AccountId, RoomId};
 use serde::{Deserialize, Serialize};
 
 use crate::model::ConversationId;
 
-/// The first byte of what is kept. Any other byte means another version, and nothing is read.
+/// The first byte of the saved state. Any other value means another version, which is ignored.
 const VERSION: u8 = 1;
 
-/// See the module.
+/// The view's state between runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Kept {
-    /// What was in front, with its name.
+    /// The active conversation and its name.
     pub(crate) front: Option<(ConversationId, String)>,
-    /// Each with its conversation and its name.
+    /// Each draft, after its conversation and that conversation's name.
     pub(crate) drafts: Vec<(ConversationId, String, String)>,
-    /// See [`Names`].
+    /// See [`SavedNames`].
     pub(crate) names: Names,
-    /// People who were taken off the list. Earlier programs leave nothing here, either.
+    /// Direct conversations that the user closed. Earlier releases do not write this either.
     pub(crate) taken_off: Vec<AccountId>,
     /// Groups without messages that the user has opened. Earlier releases neither write nor read this.
     pub(crate) opened_groups: Vec<RoomId>,
 }
 
-/// Names that a program would not know if it begins without any server, for what it shows and sends. They stand behind
-/// all else: earlier programs read no further, and leave nothing there.
+/// Names needed to display and send messages when starting offline. They follow the original
+/// fields, so earlier releases neither read nor write them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Names {
-    /// The name I went by.
+    /// The user's last nickname.
     pub(crate) me: String,
-    /// The names of the people with whom I talked last.
+    /// The names of the most recent direct conversation partners.
     pub(crate) people: Vec<(AccountId, String)>,
-    /// Rooms whose ids are known from a server, and not guessed by their names.
+    /// Rooms whose IDs came from a server and were not guessed from their names.
     pub(crate) rooms: Vec<RoomId>,
 }
 
@@ -68,7 +69,7 @@ impl From<Where> for ConversationId {
 }
 
 impl Kept {
-    /// Reads what [`Self::write`] gave; nothing, if it is anything else.
+    /// Decodes the output of [`Self::write`]. Anything else yields the empty state.
     pub(crate) fn read(bytes: &[u8]) -> Self {
         let Some((&VERSION, body)) = bytes.split_first() else { return Self::default() };
         let Ok((Written { front, drafts }, rest)) = postcard::take_from_bytes(body) else {
@@ -107,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_half_said_comes_back_with_its_conversation() {
+    fn saved_state_round_trips() {
         let (room, person) =
             (ConversationId::Room(RoomId::new(1)), ConversationId::Person(AccountId::new(2)));
         let kept = Kept {
@@ -121,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_older_program_kept_is_read_and_it_reads_what_this_one_keeps() {
+    fn format_is_compatible_with_older_releases() {
         let front = Some((Where::Room(RoomId::new(1)), "deck".to_owned()));
         let written = Written { front, drafts: vec![] };
         let old = postcard::to_extend(&written, vec![VERSION]).unwrap();
@@ -131,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_as_nothing() {
+    fn undecodable_state_is_empty() {
         let good = Kept::default().write();
         for bytes in [&[][..], &[9, 0, 0], &good[..1], b"\x01\xff\xff\xff\xff"] {
             assert_eq!(Kept::read(bytes), Kept::default(), "{bytes:?}");

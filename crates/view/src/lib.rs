@@ -1,10 +1,12 @@
-//! What a person sees of chatty, decided once for every face: terminal, page, and the simulator's people.
+//! The user-facing state and logic shared by all front ends: the terminal, the web app and the
+//! simulator's users.
 //!
-//! A [`View`] owns the client machine. A face tells it what a person does ([`Action`]), carries out its
-//! [`Output`]s, asks it for what is on the screen ([`View::snapshot`]), and keeps nothing but its scroll and its
-//! cursor. Like the core it is pure: no clock, no terminal, no browser; the same inputs show the same.
+//! A [`View`] owns the client state machine. A front end passes it the user's [`Action`]s, executes
+//! its [`Output`]s, and draws [`View::snapshot`], keeping only its own scroll position and cursor.
+//! Like the core, the view is pure: it uses no clock, terminal or browser, and the same inputs give
+//! the same screen.
 //!
-//! In reading order:
+//! The modules are listed in reading order.
 
 pub mod model;
 pub mod nearest;

@@ -1,4 +1,4 @@
-//! How long answers read: people, rooms, a topic, servers, pinned lines.
+//! Formats long responses as text: users, rooms, a topic, servers and pinned messages.
 
 use std::cmp::Reverse;
 
@@ -9,10 +9,10 @@ use chatty_core::session::{Line, Participant, RoomInfo, Status};
 use crate::line;
 use crate::model::EntryId;
 
-/// Most entries of a list that have a line each.
+/// The maximum number of list entries that get their own line.
 const LISTED_MAX: usize = 200;
 
-/// The first entries, one in a line, and how many more there are.
+/// The first entries, one per line, and a count of the rest.
 pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> String {
     let mut lines: Vec<String> = entries.take(LISTED_MAX).collect();
     if all > LISTED_MAX {
@@ -21,8 +21,8 @@ pub(crate) fn listed(entries: impl Iterator<Item = String>, all: usize) -> Strin
     if lines.is_empty() { "  (none)".into() } else { lines.join("\n") }
 }
 
-/// Who is in a room: first those who are here, then by rank and by name. In a crowd the first have a line each, and all
-/// others are only named.
+/// A room's participants: online first, then by rank and name. In a large room the first get a line
+/// each, and the rest are only named.
 pub(crate) fn people(mut people: Vec<Participant>) -> String {
     people.sort_by_cached_key(|one| {
         (one.servers.is_empty(), Reverse(one.rank), one.nick.to_lowercase())
@@ -51,7 +51,7 @@ fn person(person: &Participant) -> String {
     format!("  {}{rank}, {place}", person.nick)
 }
 
-/// My present name. `taken` is the one I asked for, if it is somebody else's.
+/// Reports the user's current nickname. `taken` is the requested one, if someone else holds it.
 pub(crate) fn named(nick: &str, taken: Option<&str>) -> String {
     match taken {
         Some(taken) => format!("The name {taken} is taken. You are now known as {nick}."),
@@ -59,7 +59,7 @@ pub(crate) fn named(nick: &str, taken: Option<&str>) -> String {
     }
 }
 
-/// The rooms there are.
+/// The room list.
 pub(crate) fn rooms(rooms: &[RoomInfo]) -> String {
     listed(rooms.iter().map(room), rooms.len())
 }
@@ -71,11 +71,11 @@ fn room(room: &RoomInfo) -> String {
     format!("  {}, {people}{topic}", room.name)
 }
 
-/// The topic of a room; who set it, and when in unix milliseconds, if that is known.
+/// A room's topic, with who set it and when (in Unix milliseconds) if known.
 pub(crate) fn topic(room: &str, topic: &str, set: Option<(String, u64)>, now_ms: u64) -> String {
     const HOUR_MS: u64 = 3_600_000;
     let Some((nick, at_ms)) = set else { return format!("Topic of {room}: {topic}") };
-    // Nobody knows here when midnight is.
+    // Use relative times, because the time zone is unknown here.
     let when = match now_ms.saturating_sub(at_ms) / HOUR_MS {
         0 => "less than an hour ago".to_owned(),
         1 => "an hour ago".to_owned(),
@@ -100,7 +100,7 @@ pub(crate) fn servers(status: &Status) -> String {
     format!("Servers:\n{}", lines.join("\n"))
 }
 
-/// The pinned lines.
+/// The pinned messages.
 pub(crate) fn pinned(lines: &[Line]) -> String {
     if lines.is_empty() {
         return "No pinned messages. Moderators can pin one with /pin TEXT.".into();
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_here_is_named_first_then_by_rank_and_by_name() {
+    fn participants_are_sorted_by_presence_rank_and_name() {
         let all = vec![
             participant("ann", Rank::Founder, &[]),
             participant("cid", Rank::Member, &["s1"]),
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_is_told_with_who_set_it_and_how_long_ago() {
+    fn topic_shows_author_and_age() {
         let by = |when| format!("Topic of deck, set by cook {when}: soup");
         for (hours, when) in [
             (0, "less than an hour ago"),
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn everybody_in_a_crowd_is_named() {
+    fn large_room_names_everyone() {
         let name = |nth| participant(&format!("p{nth:04}"), Rank::Member, &[]);
         let told = people((1..=2000).map(name).collect());
         assert_eq!(told.lines().count(), LISTED_MAX + 1);

@@ -1,14 +1,15 @@
-//! The name that was probably meant by a mistyped one.
+//! Suggests the intended name for a typo.
 
-/// The nearest of these names, if one is so near that it may be meant.
+/// The closest of these names, if it is close enough to be intended.
 pub fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<&'a str> {
     let letters = |name: &str| name.to_lowercase().chars().collect::<Vec<char>>();
     let typed = letters(typed);
-    // One slip, and one more for every four letters.
+    // Allow one typo, plus one for every four letters.
     let near = 1 + typed.len() / 4;
     let distances = names.filter_map(|name| {
         let letters = letters(name);
-        // Every letter too many or too few is a slip, so a long text need not be compared with a short name.
+        // The difference in length is a lower bound, so a long text need not be compared with a
+        // short name.
         let may_be_near = letters.len().abs_diff(typed.len()) <= near;
         may_be_near.then(|| (slips(&typed, &letters), name))
     });
@@ -16,8 +17,7 @@ pub fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> Option<
     (slips <= near && slips < typed.len()).then_some(name)
 }
 
-/// How many letters were left out, added, changed, or swapped with their neighbour (optimal string
-/// alignment).
+/// The number of omitted, added, changed or transposed letters (optimal string alignment).
 fn slips(a: &[char], b: &[char]) -> usize {
     let mut above: Vec<usize> = (0..=b.len()).collect();
     let mut two_above = above.clone();
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_slip_finds_the_name_and_another_word_finds_none() {
+    fn typo_finds_name_and_other_word_does_not() {
         let found = |typed| nearest(typed, ["lobby", "tea", "Berlin-office"].into_iter());
         for typed in ["lobyb", "loby", "lobbby", "LOBBI"] {
             assert_eq!(found(typed), Some("lobby"), "{typed}");

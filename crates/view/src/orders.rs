@@ -1,4 +1,4 @@
-//! What is typed to look after a room or to make a private one, and what the servers are asked for it.
+//! Commands for moderating a room or creating a private one, and the requests that they send.
 
 use chatty_core::chat::features::ban::{Ban, Sentence};
 use chatty_core::chat::features::doors::{Door, Listing, RoomIs, Rules, SetRoom, ToYou, Writers};
@@ -15,41 +15,41 @@ use crate::grammar::{person, split};
 use crate::model::{ConversationId, EntryKind};
 use crate::view::View;
 
-/// What to tell somebody who opens a room to everybody.
+/// The notice for a user who makes a room public.
 const OLD_LINES: &str =
     "Everyone can now read this room, including its earlier messages. /room private undoes this.";
 
-/// Something to be done about the room in front, but for [`Order::Group`].
+/// A command about the active room, except for [`ModerationCommand::Group`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Ban somebody, for this many milliseconds (0: for good), and why.
+    /// Ban a user for this many milliseconds (0 means permanently), with a reason.
     Ban(String, u64, String),
-    /// Let him come again.
+    /// Lift a user's ban.
     Unban(String),
-    /// Have somebody read only, or write again.
+    /// Make a user read-only, or lift that.
     Quiet(String, Switch),
-    /// Let somebody in.
+    /// Admit a user.
     LetIn(String),
-    /// Make somebody the founder.
+    /// Make a user the founder.
     HandOver(String),
-    /// Set how the room is; `None`: tell it.
+    /// Change a room setting, or show the settings if `None`.
     Room(Option<Rule>),
-    /// Make a private room with these people.
+    /// Create a private room with these users.
     Group(Vec<String>),
 }
 
 /// One of the [`Rules`] of a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rule {
-    /// Who may come in.
+    /// Who can join.
     Door(Door),
-    /// Who sees it in the list.
+    /// Who sees it in the directory.
     Listing(Listing),
-    /// Who may write.
+    /// Who can post.
     Writers(Writers),
 }
 
-/// What a command of this kind says with what follows it, or what is wrong.
+/// Parses a command of this group with its arguments, or returns an error message.
 pub(crate) fn read(command: &str, rest: &str) -> Result<Order, String> {
     let (first, more) = split(rest);
     let nick = || person(command, first);
@@ -76,7 +76,7 @@ pub(crate) fn read(command: &str, rest: &str) -> Result<Order, String> {
     })
 }
 
-/// A setting of a room, in our words or in those of IRC.
+/// Parses a room setting, given by its name or as an IRC mode.
 pub(crate) fn rule(said: &str) -> Option<Rule> {
     let said = said.to_lowercase();
     let said = said.strip_prefix("writers ").unwrap_or(&said);
@@ -93,7 +93,7 @@ pub(crate) fn rule(said: &str) -> Option<Rule> {
     })
 }
 
-/// How long `30m`, `2h`, `7d` or `2w` is, in milliseconds; `None` if it is no time.
+/// Parses `30m`, `2h`, `7d` or `2w` into milliseconds. Returns `None` for anything else.
 pub fn lasts_ms(text: &str) -> Option<u64> {
     let (at, unit) = text.char_indices().next_back()?;
     let minutes: u64 = match unit {
@@ -107,7 +107,7 @@ pub fn lasts_ms(text: &str) -> Option<u64> {
     (count > 0).then(|| count.saturating_mul(minutes * 60_000))
 }
 
-/// How a room is, in words.
+/// Describes a room's settings.
 fn words(name: &str, rules: Rules) -> String {
     let door = match rules.door {
         Door::Open => "public",
@@ -130,7 +130,7 @@ impl View {
     pub(crate) fn order(&mut self, front: ConversationId, order: Order) {
         let room = match (front, &order) {
             (ConversationId::Room(room), _) => room,
-            // It needs none.
+            // Creating a group needs no room.
             (ConversationId::Person(_), Order::Group(_)) => Default::default(),
             (ConversationId::Person(_), _) => return self.no_room(front),
         };
@@ -162,7 +162,8 @@ impl View {
                 self.ask_feature(front, Asked::Nothing, &hand_over);
             }
             Order::Room(Some(rule)) => {
-                // Everybody in the room is told how it is then.
+                // No confirmation is needed, because everyone in the room receives the new
+                // settings.
                 let mut asked = Asked::Nothing;
                 let mut set = SetRoom { room, door: None, listing: None, writers: None };
                 match rule {
@@ -186,14 +187,14 @@ impl View {
         }
     }
 
-    /// Lets somebody into a room, and tells that where it was asked for.
+    /// Admits a user to a room, and confirms in the conversation where it was requested.
     pub(crate) fn let_in(&mut self, front: ConversationId, room: RoomId, nick: String) {
         let text = format!("{nick} can now join, and is notified if online.");
         let let_in = LetIn { room, whom: Whom::Nick(nick) };
         self.ask_feature(front, Asked::Done(text), &let_in);
     }
 
-    /// Whether everybody may read there, as far as that is known.
+    /// Whether a room is known to be public.
     pub(crate) fn is_open(&self, conv: ConversationId) -> bool {
         let rules = self.conversations.get(&conv).and_then(|conversation| conversation.rules);
         rules.is_some_and(|rules| rules.door == Door::Open)
@@ -206,7 +207,7 @@ impl View {
         self.tell(conv, EntryKind::Info, format!("{text}. {how}"));
     }
 
-    /// The servers tell how a room is.
+    /// Handles an update of a room's settings.
     pub(crate) fn on_room_is(&mut self, is: RoomIs) {
         let RoomIs { room, name, rules, to_you } = is;
         match to_you {
@@ -234,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_ban_may_say_how_long_and_why() {
+    fn ban_takes_optional_duration_and_reason() {
         for (rest, for_ms, why) in [
             ("bob", 0, ""),
             ("@bob 2h", 7_200_000, ""),
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_is_set_in_the_words_of_irc_too() {
+    fn room_settings_accept_irc_modes() {
         for (ours, theirs, rule) in [
             ("invited", "+i", Rule::Door(Door::Invited)),
             ("Hidden", "+s", Rule::Listing(Listing::Hidden)),
@@ -263,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_has_people() {
+    fn group_needs_members() {
         assert_eq!(read("group", "@bob cid"), Ok(Order::Group(vec!["bob".into(), "cid".into()])));
         assert!(read("group", "").is_err());
     }

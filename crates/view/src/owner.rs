@@ -1,4 +1,5 @@
-//! What a person does for the whole cluster: own it, let people in, look who is there, shut somebody out.
+//! Cluster administration commands: claiming ownership, invitations, listing users and suspending
+//! them.
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::PeopleOfCluster;
@@ -21,7 +22,8 @@ use crate::model::{ConversationId, EntryKind, Presence, Role, UserSummary};
 use crate::view::View;
 
 impl View {
-    /// By a link: it is shown to the server while there is no account, and used as soon as there is one.
+    /// Starts from a link. It is presented to the server while there is no account, and redeemed
+    /// once there is one.
     #[must_use]
     pub fn by_link(mut self, purpose: Purpose, secret: Secret) -> Self {
         self.client = self.client.invited(secret.clone());
@@ -29,7 +31,7 @@ impl View {
         self
     }
 
-    /// A server has let this account in.
+    /// Redeems the startup link, once a server has accepted this account.
     pub(crate) fn open_link(&mut self, conv: ConversationId) {
         match self.link.take() {
             Some((Purpose::Own, secret)) => self.own(conv, secret),
@@ -48,7 +50,7 @@ impl View {
         self.ask_feature(conv, Asked::Accept, &UseInvitation { secret });
     }
 
-    /// What was typed about the cluster.
+    /// Executes a command about the cluster.
     pub(crate) fn carry_out_for_cluster(&mut self, front: ConversationId, said: Said) {
         let done = match said {
             Said::Own(link) => secret_of(&link, Purpose::Own).map(|secret| self.own(front, secret)),
@@ -84,7 +86,7 @@ impl View {
         }
     }
 
-    /// Makes a link into a room, or into the cluster alone.
+    /// Creates an invitation to a room, or to the cluster only.
     fn invite(
         &mut self,
         front: ConversationId,
@@ -105,7 +107,7 @@ impl View {
         self.ask_feature(conv, Asked::Done(text), &suspend);
     }
 
-    /// Makes somebody something for the cluster.
+    /// Sets a user's cluster role.
     pub(crate) fn give_office(&mut self, conv: ConversationId, person: &Participant, rank: Rank) {
         let nick = &person.nick;
         let text = match rank {
@@ -117,14 +119,15 @@ impl View {
         self.ask_feature(conv, Asked::Done(text), &appoint);
     }
 
-    /// Who is in the cluster.
+    /// Shows the cluster's users.
     pub(crate) fn tell_residents(&mut self, conv: ConversationId) {
         let text = residents(&self.affairs.users);
         self.tell(conv, EntryKind::Info, format!("Users in the cluster:\n{text}"));
     }
 }
 
-/// The secret of a link for that purpose. The secret alone will do, too: a page has no more of the link.
+/// The secret of a link with this purpose. A bare secret is also accepted, because the web app has
+/// no more of the link.
 fn secret_of(link: &str, wanted: Purpose) -> Result<Secret, &'static str> {
     match parts(link) {
         Some((_, purpose, secret)) if purpose == wanted => Ok(secret),
@@ -138,7 +141,7 @@ fn secret_of(link: &str, wanted: Purpose) -> Result<Secret, &'static str> {
     }
 }
 
-/// First those who are here, then by name: people with a registered one before all the guests that ever came.
+/// Lists online users first, then registered ones before all guests, each by name.
 fn residents(people: &[UserSummary]) -> String {
     let mut people: Vec<&UserSummary> = people.iter().collect();
     people.sort_by_cached_key(|one| {
@@ -165,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn many_guests_hide_nobody_who_is_here_or_registered() {
+    fn online_and_registered_users_precede_guests() {
         let one = |nick: &str, kind, seen| {
             let (account, nick, rank) = (AccountId::new(1), nick.into(), Rank::Member);
             UserSummary::from(Resident {
@@ -186,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_is_taken_out_of_its_link_and_of_no_other() {
+    fn secret_is_extracted_only_from_matching_link() {
         let secret = Secret::of(b"tea");
         let page = format!("https://chat.example.org/#join/{}", secret.reveal());
         assert_eq!(secret_of(&page, Purpose::Join), Ok(secret.clone()));

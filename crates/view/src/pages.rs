@@ -1,4 +1,5 @@
-//! Which lines of a conversation are here: the newest when it opens, and older ones when somebody scrolls up.
+//! Loads a conversation's history: the newest page when it opens, and older ones as the user
+//! scrolls up.
 
 use chatty_core::client::{Ask, Failure, Ticket};
 use chatty_core::session::{Mode, Page, RoomOpened, Target};
@@ -12,7 +13,7 @@ use crate::timeline::{Above, Below, Found, Keep, LINES_MAX};
 use crate::topic::RoomTopic;
 use crate::view::{PAGE, View};
 
-/// A page can be short because its lines were too long together. Such a page has more bytes than this.
+/// A page can be short because it reached the size limit. Such a page has more bytes than this.
 const LONG_BYTES: usize = 256 * 1024;
 
 impl View {
@@ -56,7 +57,8 @@ impl View {
             }
         } else if conversation.lines.oldest() == before {
             if matches!(conv, ConversationId::Person(_)) {
-                // In rooms a mark covers all lines above it, in direct messages only the ones it names.
+                // In a room a read marker covers all earlier messages, but in a direct conversation
+                // only those it names.
                 conversation.late = conversation.late.max(entries.last().map(|(key, _)| *key));
             }
             conversation.lines.set_above(above);
@@ -64,18 +66,20 @@ impl View {
                 conversation.lines.insert(key, entry);
             }
         } else {
-            // The line below these was dropped meanwhile: they are read again, with those in between.
+            // The entry after these was evicted meanwhile, so they will be fetched again with those
+            // in between.
             conversation.lines.set_above(Above::Perhaps);
         }
         conversation.lines.lower_notes();
-        // Somebody reads far above, so the lines furthest from him are dropped.
+        // The user is reading far back, so evict the newest entries.
         conversation.lines.trim(LINES_MAX, Keep::Oldest);
         if self.seeks_new == Some(conv) {
             self.read_to_new();
         }
     }
 
-    /// Lines that were asked for do not come. Those above are asked for again as soon as somebody scrolls there.
+    /// Handles a failed page request. Older entries are requested again when the user scrolls to
+    /// them.
     pub(crate) fn on_no_page(
         &mut self,
         conv: ConversationId,
@@ -98,19 +102,20 @@ impl View {
         if is_late {
             self.open_again(conv);
         } else {
-            // Somebody who may not read there is told so once, and not at each scroll.
+            // Report a missing read permission once, not on every scroll.
             self.tell(conv, EntryKind::Error, failure.to_string());
         }
     }
 
-    /// A slow server is asked again for the conversation in front. Another one is asked once it has told what there is.
+    /// Retries the active conversation with a slow server. A new server is asked once it has sent
+    /// the conversation list.
     pub(crate) fn open_again(&mut self, conv: ConversationId) {
         if self.front == Some(conv) && self.client.server().is_some() {
             self.open(conv);
         }
     }
 
-    /// Asks for lines: those before a key, or the newest.
+    /// Requests the entries before a key, or the newest.
     pub(crate) fn read_page(&mut self, conv: ConversationId, before: Option<Key>) {
         let of = match (conv, self.conversations.get(&conv)) {
             (ConversationId::Person(account), _) => Target::Account(account),
@@ -137,7 +142,7 @@ impl View {
         self.read_page(front, Some(before));
     }
 
-    /// Fetches page after page until the first new line is there, or until its person goes elsewhere.
+    /// Fetches pages until the first unread message is loaded or the user switches conversations.
     pub(crate) fn read_to_new(&mut self) {
         let is_above = |front: &ConversationId| {
             self.conversations.get(front).is_some_and(|c| self.first_new_in(c) == Found::Above)
@@ -148,7 +153,8 @@ impl View {
         }
     }
 
-    /// Below the lines that are here, some were dropped. Somebody who scrolls down to there gets the newest ones.
+    /// Reloads the newest entries if they were evicted and the user has scrolled to the end of
+    /// those loaded.
     pub(crate) fn read_below(&mut self, id: EntryId) {
         let Some(front) = self.front else { return };
         let Some(conversation) = self.conversations.get(&front) else { return };

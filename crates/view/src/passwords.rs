@@ -10,7 +10,7 @@ use chatty_core::types::secret::Secret;
 use crate::model::{AccountState, ConversationId, EntryKind, ResetSummary};
 use crate::view::View;
 
-/// Stores a fact about resets. Returns whether it was one.
+/// Stores an update about resets. Returns whether it was one.
 pub(crate) fn store(account: &mut AccountState, fact: &Fact) -> bool {
     if let Some(link) = ResetLink::read(fact) {
         account.reset_links = link.links;

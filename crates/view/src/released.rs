@@ -14,81 +14,81 @@ use chatty_core::types::secret::Secret;
 pub use crate::model::{ConversationId as Conv, EntryId as LineId};
 use crate::text::Span;
 
-/// What a person does.
+/// A user action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Act {
-    /// The text in the box, as it stands. It belongs to the conversation in front.
+    /// Replaces the active conversation's draft with the composer's text.
     Draft(String),
-    /// Says what stands in the box, or carries it out if it is a command.
+    /// Sends the draft, or runs it if it is a command.
     Enter,
-    /// Carries that out as if it were typed, and leaves what stands in the box.
+    /// Runs this text as if it were typed, and leaves the draft unchanged.
     Run(String),
-    /// Settles something, or looks at it, on a page of its own.
+    /// Changes or loads account or cluster data, shown outside the conversations.
     Settle(Affair),
-    /// Puts a conversation in front.
+    /// Makes a conversation active.
     Go(Conv),
-    /// Puts the room of that name in front, and joins it first if need be; with `@` the person.
+    /// Opens a room by name, joining it if necessary. With `@`, opens a direct conversation.
     Find(String),
-    /// Puts the next conversation with news in front: first where somebody calls, then where somebody spoke, and in
-    /// the end where one was before.
+    /// Opens the next conversation with mentions, else the next with unread messages, else the one
+    /// the user came from.
     NextWithNews,
-    /// Leaves a room for good, or takes somebody off the list.
+    /// Leaves a room, or removes a direct conversation from the list.
     Leave(Conv),
-    /// Mutes a conversation, or not.
+    /// Mutes or unmutes a conversation.
     Mute(Conv, Switch),
-    /// The lowest line that was on the screen.
+    /// Reports the lowest entry that has been on screen.
     Shown(LineId),
-    /// Fetches older lines than those that are here.
+    /// Fetches a page of older entries.
     Older,
-    /// Fetches them until [`Front::first_new`] is here.
+    /// Fetches older entries until [`Front::first_new`] is loaded.
     FirstNew,
-    /// Says a refused or doubtful line again.
+    /// Sends a rejected or unconfirmed message again.
     Again(LineId),
-    /// Takes a refused or doubtful line, or an answer to a command, off the screen.
+    /// Removes a rejected or unconfirmed message, or the output of a command.
     Drop(LineId),
     /// Ends the session.
     Quit,
 }
 
-/// Which part of the conversation in front is wanted.
+/// The part of the active conversation's timeline to include: the viewport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Look {
-    /// How many lines.
+    /// The maximum number of entries.
     pub lines: usize,
-    /// The lowest of them; `None`: the newest there is.
+    /// The last entry to include, or `None` for the newest.
     pub upto: Option<LineId>,
 }
 
-/// All that is on the screen.
+/// Everything that a front end draws.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Screen {
-    /// The name I go by.
+    /// The user's nickname.
     pub me: String,
-    /// Whether there is a server.
+    /// The state of the connection.
     pub standing: Standing,
-    /// The cluster's servers, by name.
+    /// The cluster's servers, sorted by name.
     pub servers: Vec<ServerSeen>,
-    /// The conversations: rooms by name, then people, with the last speaker first.
+    /// The conversations: rooms by name, then direct conversations, most recent first.
     pub list: Vec<Entry>,
-    /// The one in front; `None` only before the first.
+    /// The active conversation. `None` only until the first one opens.
     pub front: Option<Front>,
-    /// The servers' clock, unix milliseconds; 0 before the first answer.
+    /// The servers' time in Unix milliseconds; 0 until a server has responded.
     pub clock_ms: u64,
 }
 
-/// Whether there is a server.
+/// The state of the connection to the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// There is.
+    /// Connected to a server.
     Attached,
-    /// There is none for this many milliseconds. What is tried, and why it fails, is one line for each server.
+    /// Trying to reach a server.
     Connecting {
-        /// Since it was lost, or since the start.
+        /// Milliseconds since the connection was lost, or since the start.
         for_ms: u64,
-        /// May be empty at first.
+        /// The latest error of each server that was tried. It may be empty at first.
         why: Vec<String>,
     },
-    /// The session is over: why, or empty after a goodbye.
+    /// The session has ended, for this reason. The reason is empty if the user quit.
     Ended(String),
 }
 
@@ -97,207 +97,208 @@ pub enum Standing {
 pub struct ServerSeen {
     /// Its name.
     pub name: Slot,
-    /// Whether it lives, as far as my server knows.
+    /// Whether it is running, as far as the current server knows.
     pub is_up: bool,
-    /// Whether I am there.
+    /// Whether this session is connected to it.
     pub is_mine: bool,
 }
 
 /// A conversation in the list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// Which.
+    /// The conversation's ID.
     pub conv: Conv,
     /// Its name, without `#` or `@`.
     pub name: String,
-    /// Whether it is a room that can be read only by those who were let in.
+    /// Whether it is a private room.
     pub is_closed: bool,
-    /// How many lines I have not seen: 100 means 100 or more. A muted conversation counts none.
+    /// The number of unread messages; 100 means 100 or more. Always 0 if muted.
     pub unread: u8,
-    /// Lines that call me: by name, by a highlighted word, or said to me alone. A muted room calls by my name alone, a
-    /// muted person not at all.
+    /// Unread mentions, highlights and direct messages. Muting leaves only mentions by name in
+    /// rooms.
     pub calls: u8,
     /// Whether it is muted.
     pub is_muted: bool,
-    /// Whether it is in front.
+    /// Whether it is the active conversation.
     pub is_front: bool,
-    /// Whether something half said waits in it.
+    /// Whether it has a draft.
     pub has_draft: bool,
 }
 
-/// The conversation in front.
+/// The active conversation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Front {
-    /// Which.
+    /// The conversation's ID.
     pub conv: Conv,
     /// Its name, without `#` or `@`.
     pub name: String,
-    /// Whether it is a room that can be read only by those who were let in.
+    /// Whether it is a private room.
     pub is_closed: bool,
-    /// My rank there. `None`: no server tells, so offer everything.
+    /// The user's rank. If `None`, the server does not report it, so offer every action.
     pub rank: Option<Rank>,
-    /// Empty if none.
+    /// The topic, which may be empty.
     pub topic: String,
-    /// How many lines are pinned.
+    /// The number of pinned messages.
     pub pins: u16,
-    /// Lines, oldest first.
+    /// The entries in the viewport, oldest first.
     pub lines: Vec<Line>,
-    /// What is above the first of them.
+    /// What precedes the first of them.
     pub older: Older,
-    /// Lines below the last of them.
+    /// The number of entries after the last of them.
     pub newer: usize,
-    /// The first of the lines that were new when the conversation came in front, if it is here.
+    /// The first entry that was unread when the conversation was opened, if it is loaded.
     pub first_new: Option<LineId>,
-    /// Whether it stands above the first of these lines, here or not: [`Act::FirstNew`] fetches it.
+    /// Whether the unread entries start above the viewport, loaded or not. [`Act::FirstNew`]
+    /// fetches them.
     pub has_new_above: bool,
-    /// Who is in it; empty for direct messages.
+    /// The room's members. Empty for direct messages.
     pub crowd: Crowd,
-    /// What stands in the box.
+    /// The composer's text.
     pub draft: String,
-    /// Why nothing can be said now, so that the text stays in the box; `None`: it can.
+    /// Why the user cannot send messages now, in which case the draft stays. `None` if they can.
     pub silence: Option<String>,
-    /// Whether the text in the box waits for somebody who is looked for, or for a login. Then it does not belong to
-    /// this conversation.
+    /// Whether the draft is waiting for a user lookup or a login, and so does not belong to this
+    /// conversation.
     pub is_typed_ahead: bool,
 }
 
-/// What is above the lines shown.
+/// What precedes the entries in the viewport.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Older {
-    /// Lines that are here: ask for more of them.
+    /// Entries that are already loaded; a larger viewport includes them.
     Here,
-    /// Perhaps lines that are not here yet: [`Act::Older`] fetches them.
+    /// Possibly entries that [`Act::Older`] can fetch.
     Perhaps,
-    /// They are being fetched.
+    /// Entries that are being fetched.
     Coming,
-    /// Nothing: this is the beginning.
+    /// Nothing: this is the start of the conversation.
     Nothing,
 }
 
-/// The people of a room.
+/// A room's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Crowd {
-    /// How many in all.
+    /// The number of members.
     pub count: u32,
-    /// How many of them are here.
+    /// How many of them are online.
     pub here: u32,
-    /// The first hundred of them: who is here, who is away, who is gone.
+    /// The first 100 members: online, then away, then offline.
     pub people: Vec<Person>,
 }
 
-/// A line, with everything decided.
+/// A timeline entry, ready to draw.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Which.
+    /// The entry's ID.
     pub id: LineId,
-    /// How it reads.
+    /// What kind of entry it is.
     pub kind: Kind,
-    /// Who said or did it; `None` for what this program says.
+    /// Its author, or `None` for entries that this client generates.
     pub who: Option<Who>,
-    /// When, unix milliseconds by the servers' clock; 0 if that is not known yet.
+    /// The servers' time in Unix milliseconds; 0 if not known yet.
     pub time_ms: u64,
-    /// What.
+    /// Its text.
     pub text: Vec<Span>,
-    /// How safe it is, if it is mine.
+    /// The delivery state of the user's own message.
     pub state: State,
-    /// Whether it calls me.
+    /// Whether it mentions the user or contains one of their highlight words.
     pub calls: bool,
-    /// Whether it is the first new line.
+    /// Whether it is the first unread entry.
     pub first_unread: bool,
 }
 
-/// Somebody who said or did something.
+/// The author of a timeline entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Who {
     /// The account.
     pub account: AccountId,
-    /// The name it went by then.
+    /// Their nickname at the time.
     pub nick: String,
-    /// Whether that is me.
+    /// Whether it is the user.
     pub is_me: bool,
 }
 
-/// How a line reads.
+/// The kind of a timeline entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
-    /// Somebody says: "cook: soup".
+    /// An ordinary message: "cook: soup".
     Said,
-    /// Somebody does, by `/me`: "cook stirs".
+    /// An action, sent with `/me`: "cook stirs".
     Done,
-    /// A program tells it, by `/notice`: "backup: all is stored".
+    /// A notice, sent with `/notice` and usually by a bot: "backup: all is stored".
     Notice,
-    /// Something happened: "cook joined". The text begins with the name.
+    /// An event: "cook joined". The text starts with the nickname.
     Happened,
-    /// An answer to a command. Only here, and only for this person.
+    /// The output of a command, shown only in this session.
     Answer,
-    /// The same for something that went wrong.
+    /// An error, shown only in this session.
     Trouble,
 }
 
-/// How safe a line is.
+/// The delivery state of a message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum State {
-    /// On its way.
+    /// Not acknowledged yet.
     Sending,
-    /// On the disk of one server.
+    /// Stored on one server.
     Stored,
-    /// On most of the disks, or somebody else's.
+    /// Stored on a majority of servers. Also the state of everyone else's entries.
     Safe,
-    /// It was not said, and why.
+    /// Not sent, for this reason.
     Refused(String),
-    /// Perhaps it was said, perhaps not, and why.
+    /// May or may not have been sent, for this reason.
     Doubtful(String),
 }
 
-/// Something to settle, or to look at.
+/// A request about the user's account, or about the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Affair {
-    /// Keep the account under that name, with that password.
+    /// Registers the account with this name and password.
     Register(String, Secret),
-    /// Be the account of that name.
+    /// Logs in with this name and password.
     LogIn(String, Secret),
-    /// Another password; first the present one.
+    /// Changes the password: the current one, then the new one.
     ChangePassword(Secret, Secret),
-    /// That device needs the password from now on.
+    /// Revokes a device, which then needs the password.
     TakeBack(DeviceId),
-    /// Make a link for this many people, into that room or into the cluster alone.
+    /// Creates an invitation to a room, or only to the cluster, for this many users.
     Invite(Option<RoomId>, u32),
-    /// Shut somebody out of the cluster, and why.
+    /// Suspends a user, with a reason.
     Suspend(AccountId, String),
-    /// Let him come again.
+    /// Lifts a suspension.
     Restore(AccountId),
-    /// Let others have the name of a guest who does not come back.
+    /// Releases the name of a guest who does not return.
     Free(AccountId),
-    /// Let somebody invite people to the cluster, or stop it; or give the cluster to him.
+    /// Grants or revokes permission to invite users to the cluster, or transfers ownership.
     Office(AccountId, Rank),
-    /// Make somebody op of a room that has none.
+    /// Appoints a moderator for a room that has none.
     Op(RoomId, AccountId),
-    /// Look at my account.
+    /// Loads the user's account details.
     Account,
-    /// Look who is in the cluster.
+    /// Loads the cluster's users.
     People,
-    /// Look at its rooms.
+    /// Loads the cluster's rooms.
     Rooms,
 }
 
-/// Whether anybody can see a face.
+/// Whether the user can see the front end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sees {
-    /// It is in front of somebody.
+    /// It is on screen.
     Somebody,
-    /// It is hidden: no line counts as read, and calls are notified.
+    /// It is hidden: nothing is marked as read, and mentions cause notifications.
     Nobody,
 }
 
-/// A line that calls somebody who does not see it.
+/// A notification of a mention or direct message that the user is not looking at.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// Where.
+    /// Where the message was sent.
     pub conv: Conv,
-    /// The room's or the person's name.
+    /// The conversation's name.
     pub name: String,
-    /// Who calls.
+    /// The author's nickname.
     pub who: String,
-    /// What he says.
+    /// The message.
     pub text: String,
 }

@@ -1,7 +1,7 @@
-//! Rooms by their names: which conversation a name means, and what is done to the room itself.
+//! Resolves room names to conversations, and creates, renames and deletes rooms.
 //!
-//! Only the servers know which room a name finds. Until they answer, a conversation that was begun by its name has an
-//! id that is guessed from it, and mostly right. Then it moves to the right one.
+//! Only the servers know which room a name refers to. Until they respond, a conversation opened by
+//! name has an ID guessed from that name, which is usually right. It then moves to the real ID.
 
 use chatty_core::chat::features::names::{DeleteRoom, MakeRoom, RenameRoom};
 use chatty_core::client::{Ask, Ticket};
@@ -15,11 +15,11 @@ use crate::conversation::{Conversation, Standing, joined};
 use crate::model::{ConversationId, EntryKind};
 use crate::view::View;
 
-/// The answer to who names a conversation that he has to go to first.
+/// The error for naming a conversation that must be opened first.
 pub(crate) const UNLISTED: &str = "That conversation is not in your list. Open it first.";
 
 impl View {
-    /// The conversation of the room with that name. If there is none, the id is one that no conversation has.
+    /// The conversation of the room with this name, or an unused ID if there is none.
     pub(crate) fn room_called(&self, name: &str) -> ConversationId {
         let (mut room, folded) = (RoomId::public(name), fold(name));
         let is_called_so = |conv: &ConversationId, c: &Conversation| {
@@ -36,7 +36,7 @@ impl View {
         ConversationId::Room(room)
     }
 
-    /// The conversation that was begun by a name turns out to be that of this room.
+    /// Moves a conversation opened by name to its room's real ID.
     pub(crate) fn becomes(&mut self, begun: ConversationId, room: ConversationId) {
         if begun == room {
             return;
@@ -57,7 +57,7 @@ impl View {
                 }
             }
             None => {
-                // Whatever was said and read under the other id was in another room.
+                // Anything loaded under the guessed ID belongs to another room.
                 conversation.lines.clear();
                 let Conversation { name, lines, draft, standing, is_made, visited, .. } =
                     conversation;
@@ -79,7 +79,7 @@ impl View {
         self.keep_later();
     }
 
-    /// A room has that name now. It is told there, if the room is open.
+    /// Applies a room's new name and announces it there, if the room is open.
     pub(crate) fn called(&mut self, conv: ConversationId, name: &str) {
         let known = self.conversations.get_mut(&conv).filter(|c| c.standing == Standing::Open);
         let Some(known) =
@@ -91,7 +91,8 @@ impl View {
         self.tell(conv, EntryKind::Info, format!("{before} was renamed to {name}."));
     }
 
-    /// Joins a room that is not in the list. If that makes the room, its person is told so: he may have mistyped it.
+    /// Joins a room that is not listed. If that creates it, the user is told, because the name may
+    /// be a typo.
     pub(crate) fn join_unknown(&mut self, name: &str) {
         let (conv, room) = (self.room_called(name), name.to_owned());
         self.ask(conv, Asked::Known, Ask::Topic { room, text: None });

@@ -1,4 +1,4 @@
-//! What I say: on its way, safer with each answer, or unsaid, to be said again.
+//! Outgoing messages: sending them, tracking their delivery, and retrying failed ones.
 
 use chatty_core::client::{Command, Failure, Input, MessageState, Ticket};
 use chatty_core::event::TEXT_BYTES_MAX;
@@ -9,11 +9,11 @@ use crate::line;
 use crate::model::{ConversationId, DeliveryState, EntryId, EntryKind};
 use crate::view::View;
 
-/// Most messages that one text becomes: 1 MB.
+/// The maximum number of messages that one text is split into: 1 MB.
 const PIECES_MAX: usize = 64;
 
 impl View {
-    /// Says something in a conversation; tells whether that could be done.
+    /// Sends a text to a conversation, and returns whether that was possible.
     pub(crate) fn say(&mut self, conv: ConversationId, text: &str) -> bool {
         if self.logs_in() {
             let why = "Not sent, because you are still logging in. Try again in a moment.";
@@ -44,7 +44,7 @@ impl View {
         true
     }
 
-    /// The name I go by; until a server tells it, the one of last time.
+    /// The user's nickname, or the one from the last run until a server sends it.
     pub(crate) fn my_name(&self) -> &str {
         let name = self.client.called();
         if name.is_empty() { &self.called_before } else { name }
@@ -64,7 +64,8 @@ impl View {
         }
     }
 
-    /// What an earlier program had still to send. It stands in its conversation until it is said.
+    /// Restores a message that an earlier run had not sent yet. It shows in its conversation until
+    /// it is sent.
     pub(crate) fn restore(&mut self, ticket: Ticket, to: &Target, text: &str) {
         let conv = match to {
             Target::Room(said) => {
@@ -78,7 +79,8 @@ impl View {
                 self.conversation(conv, "");
                 conv
             }
-            // From a program that knew no account yet. It is sent, and shown when it comes back.
+            // The earlier run did not know the recipient's account. The message is sent, and shown
+            // when it is echoed.
             Target::Nick(_) => return,
         };
         let (me, id) = ((self.me(), self.my_name().to_owned()), self.line_id());
@@ -89,8 +91,8 @@ impl View {
         self.saying.insert(ticket, conv);
     }
 
-    /// A conversation is closed. What is on its way there is remembered until its answer: if it is refused, nobody
-    /// would see that there any more.
+    /// Removes a conversation. Its pending messages are remembered until answered, because a
+    /// refusal would otherwise be invisible.
     pub(crate) fn forget(&mut self, conv: ConversationId) {
         let Some(mut conversation) = self.conversations.remove(&conv) else { return };
         for (ticket, _) in self.saying.iter().filter(|(_, of)| **of == conv) {
@@ -106,7 +108,7 @@ impl View {
         Some(self.left_behind.swap_remove(at).1)
     }
 
-    /// A message of mine is safer than before.
+    /// Handles progress in the delivery of an outgoing message.
     pub(crate) fn on_state(&mut self, message: &MessageState) {
         self.take_left(message.ticket);
         let Some(conv) = self.saying.get(&message.ticket).copied() else { return };
@@ -121,20 +123,21 @@ impl View {
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         if let Some(said) = conversation.lines.said_mut(me, message.mid) {
             said.state = state;
-            // An earlier program left it, and the line came before its state did.
+            // It is from an earlier run, and the echo arrived before the acknowledgement.
             conversation.lines.take_own(message.ticket);
         } else if let Some(key) = message.key
             && let Some(mut entry) = conversation.lines.take_own(message.ticket)
         {
             (entry.mid, entry.state, entry.time_ms) = (Some(message.mid), state, key.hlc.ms());
             entry.who = Some((me, nick));
-            // It may have been said to a server before an outage, and stand far above all lines that are here.
+            // It may have been accepted before an outage, and belong far before the loaded entries.
             conversation.lines.hear(key, entry);
         }
     }
 
-    /// A message of mine was not said, or perhaps not. It stays where it stands, to be said again, or until a server
-    /// that has taken it comes back. If its conversation is closed, its writer is told wherever he is.
+    /// Handles a message that was not sent, or may not have been. It stays in place until it is
+    /// retried or a server that accepted it returns. If its conversation is closed, the error
+    /// appears in the active one.
     pub(crate) fn on_unsaid(&mut self, conv: ConversationId, ticket: Ticket, failure: &Failure) {
         if let Some(left) = self.take_left(ticket) {
             let not = if failure.is_certain() { "was not sent" } else { "may not have been sent" };
@@ -160,8 +163,8 @@ pub(crate) fn message_count(text: &str) -> Option<usize> {
     pieces(text, PIECES_MAX).map(|pieces| pieces.len())
 }
 
-/// A text in as many messages as it needs, cut at ends of lines or between words if possible; `None` if they would be
-/// too many.
+/// Splits a text into messages, at line breaks or between words if possible. Returns `None` if that
+/// needs too many.
 fn pieces(text: &str, most: usize) -> Option<Vec<String>> {
     let (manner, mut rest) = Manner::of(text);
     let mark = manner.mark();
@@ -191,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_long_text_is_cut_at_the_ends_of_its_lines_and_nothing_of_it_is_lost() {
+    fn long_text_is_split_losslessly_at_line_breaks() {
         let line = "x".repeat(999);
         let text = vec![line.as_str(); 40].join("\n");
         let pieces = pieces(&text, 64).unwrap();
@@ -201,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_without_a_blank_is_cut_between_letters_and_one_of_too_many_pieces_is_not_said() {
+    fn unbroken_text_is_split_between_characters_up_to_the_limit() {
         let text = "ä".repeat(TEXT_BYTES_MAX);
         let pieces = pieces(&text, 2).unwrap();
         assert_eq!(pieces.concat(), text);

@@ -1,4 +1,5 @@
-//! What is on the screen now, made from what is known. Only the parts that are asked for cost anything.
+//! Builds the snapshot for a front end from the view's state. Only the requested parts cost
+//! anything.
 
 use std::cmp::Reverse;
 
@@ -15,11 +16,12 @@ use crate::text::{Callers, calls, spans};
 use crate::timeline::{self, Found, Window};
 use crate::view::View;
 
-/// Most people whose names are marked in texts: those told of the room in front.
+/// The maximum number of names highlighted in texts, which is the size of the active room's member
+/// list.
 const NAMES_MAX: usize = 100;
 
 impl View {
-    /// All that is on the screen.
+    /// Everything that a front end draws.
     pub fn snapshot(&self, look: &Viewport) -> Snapshot {
         Snapshot {
             me: self.client.called().to_owned(),
@@ -33,8 +35,8 @@ impl View {
         }
     }
 
-    /// The line of the conversation in front that stands `by` lines below another one, or below the top; `None` if
-    /// there are fewer.
+    /// The active conversation's entry that is `by` entries after `from`, or after the start.
+    /// `None` if there are too few.
     pub fn below(&self, from: Option<EntryId>, by: usize) -> Option<EntryId> {
         let lines = &self.conversations.get(&self.front?)?.lines;
         lines.below_line(from, by, |entry| self.is_wanted(entry))
@@ -47,7 +49,7 @@ impl View {
     fn servers_seen(&self) -> Vec<ServerStatus> {
         let mine = self.client.server();
         if self.servers.is_empty() {
-            // If the server does not tell: those it named, and mine among them.
+            // The server sends no list, so use the servers from its welcome, including itself.
             let named = self.client.servers().into_iter().map(|server| server.name);
             return named
                 .map(|name| ServerStatus {
@@ -65,7 +67,7 @@ impl View {
         self.servers.iter().map(seen).collect()
     }
 
-    /// Rooms by name, then people, with the last speaker first.
+    /// Rooms by name, then direct conversations, most recent first.
     fn list(&self) -> Vec<ConversationSummary> {
         let mut all: Vec<(&ConversationId, &Conversation)> = self.conversations.iter().collect();
         all.sort_by_cached_key(|(conv, c)| match conv {
@@ -147,7 +149,8 @@ impl View {
         let who = entry.who.as_ref().map(|(account, nick)| Author {
             account: *account,
             nick: nick.clone(),
-            // What is on its way is mine, also before a server has told who I am.
+            // An outgoing message is the user's own, even before a server has confirmed the
+            // account.
             is_me: Some(*account) == me || entry.state == DeliveryState::Sending,
         });
         let is_me = who.as_ref().is_some_and(|who| who.is_me);
@@ -163,14 +166,14 @@ impl View {
         }
     }
 
-    /// Whose names are marked in the texts of a conversation.
+    /// The names to highlight in a conversation's texts.
     fn callers(&self, conv: ConversationId) -> Callers {
         let crowd = self.conversations.get(&conv).map(|c| c.crowd.people.as_slice());
         let people = crowd.unwrap_or_default().iter().take(NAMES_MAX);
         Callers::new(self.client.called(), self.words(), people.map(|person| person.nick.as_str()))
     }
 
-    /// The people who may be meant, with the last speaker first.
+    /// The nicknames to offer for completion, most recent speaker first.
     pub(crate) fn people(&self) -> Vec<&str> {
         let front = self.front.and_then(|front| self.conversations.get(&front));
         let spoke = front.into_iter().flat_map(|c| c.lines.upwards().take(200));
@@ -185,7 +188,7 @@ impl View {
         people.filter(|name| seen.insert(*name)).collect()
     }
 
-    /// What the word before the cursor may become, the likeliest first.
+    /// The completions for the word before the cursor, most likely first.
     pub fn complete(&self, before: &str) -> Vec<String> {
         let rooms =
             self.conversations.iter().filter(|(conv, _)| matches!(conv, ConversationId::Room(_)));
@@ -198,20 +201,20 @@ impl View {
         )
     }
 
-    /// My rank in the room in front; `None`: there is no room.
+    /// The user's rank in the active room, or `None` if no room is active.
     pub(crate) fn rank_in_front(&self) -> Option<Rank> {
         let room = self.front.filter(|front| matches!(front, ConversationId::Room(_)))?;
-        // If no server tells my rank, everything is offered.
+        // If the server does not report a rank, offer everything.
         Some(self.conversations.get(&room)?.rank.unwrap_or(Rank::Founder))
     }
 
-    /// Why a conversation takes no line of mine now, if it does not.
+    /// Why the user cannot post in a conversation now, if they cannot.
     pub(crate) fn silence(&self, conv: ConversationId) -> Option<String> {
         let silence = &self.conversations.get(&conv)?.silence;
         self.out_of(conv).or_else(|| (!silence.is_empty()).then(|| silence.clone()))
     }
 
-    /// Why I am out of a room, if I am.
+    /// Why the user is no longer in a room, if they are not.
     pub(crate) fn out_of(&self, conv: ConversationId) -> Option<String> {
         match &self.conversations.get(&conv)?.standing {
             Standing::Out(why) => Some(why.clone()),

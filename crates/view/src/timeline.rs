@@ -1,7 +1,7 @@
-//! The lines of one conversation, in the order of their places, whatever order they came in.
+//! A conversation's timeline, ordered by key whatever the arrival order.
 //!
-//! A line is known by its author and his id for it. So it is there once, even if it gets another place. Lines that are
-//! on their way stand below all others until they have a place of their own.
+//! A message is identified by its author and message ID, so it appears once even if its key
+//! changes. Outgoing messages follow all other entries until they have a key.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
@@ -13,37 +13,39 @@ use chatty_core::time::Key;
 
 use crate::model::{DeliveryState, EntryId, EntryKind, HistoryState};
 
-/// Most lines held of the conversation in front. If there are more, the far end is dropped, and fetched again.
+/// The maximum number of entries loaded for the active conversation. Beyond it the far end is
+/// evicted, and refetched on demand.
 pub(crate) const LINES_MAX: usize = 5000;
-/// The same for any other conversation.
+/// The maximum number of entries for any other conversation.
 pub(crate) const LINES_ASIDE_MAX: usize = 200;
 
-/// Where an entry stands: a line at its key, a note of this program below the line that was last then.
+/// An entry's position: an event's key, or for a local note the key of the last entry at that time
+/// and a counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Place(Key, u64);
 
-/// A line as it came.
+/// A timeline entry before rendering.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) id: EntryId,
     pub(crate) kind: EntryKind,
-    /// Who said or did it, and the name he had.
+    /// Its author, with their nickname at the time.
     pub(crate) who: Option<(AccountId, String)>,
     pub(crate) mid: Option<Mid>,
-    /// Its place among all lines; `None` for notes of this program.
+    /// Its key, or `None` for local notes.
     pub(crate) key: Option<Key>,
     pub(crate) time_ms: u64,
     pub(crate) text: String,
     pub(crate) state: DeliveryState,
-    /// Whether its server found my name in it.
+    /// Whether its server found a mention of the user in it.
     pub(crate) names_me: bool,
 }
 
-/// See the module.
+/// The loaded entries of one conversation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Timeline {
     placed: BTreeMap<Place, Entry>,
-    /// What is on its way, in the order it was said.
+    /// Outgoing messages, in the order sent.
     own: VecDeque<(Ticket, Entry)>,
     ids: BTreeMap<EntryId, Place>,
     said: BTreeMap<(AccountId, Mid), Place>,
@@ -52,7 +54,7 @@ pub(crate) struct Timeline {
     below: Below,
 }
 
-/// What is above the first line.
+/// What precedes the first loaded entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Above {
     #[default]
@@ -61,30 +63,31 @@ pub(crate) enum Above {
     Nothing,
 }
 
-/// What is below the last one.
+/// What follows the last loaded entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Below {
-    /// Nothing but what is on its way.
+    /// Only outgoing messages.
     #[default]
     Nothing,
-    /// Lines that were dropped because there were too many above. New ones are not taken in.
+    /// Entries that were evicted to make room for older ones. Live entries are not inserted.
     Cut,
-    /// The same, but the newest lines are on their way. What comes meanwhile is not among them, so it is taken in.
+    /// Evicted entries, while the newest page loads. That page will not hold live entries, so they
+    /// are inserted.
     Coming,
 }
 
-/// Where a line is that is looked for.
+/// The result of searching for an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Found {
     /// There is none.
     Nowhere,
-    /// Above all lines that are here.
+    /// It precedes all loaded entries.
     Above,
-    /// It is this one.
+    /// It is this loaded entry.
     Here(EntryId),
 }
 
-/// Some lines, oldest first.
+/// A range of entries, oldest first.
 pub(crate) struct Window<'a> {
     pub(crate) lines: Vec<&'a Entry>,
     pub(crate) older: HistoryState,
@@ -92,8 +95,8 @@ pub(crate) struct Window<'a> {
 }
 
 impl Timeline {
-    /// Takes in a line that came by itself. If there would be a hole between it and those that are here, it is left
-    /// out, and comes with the others when somebody scrolls there. Returns whether the line was new.
+    /// Inserts a live entry, unless that would leave a gap, in which case it loads with its page
+    /// later. Returns whether it was new.
     pub(crate) fn hear(&mut self, key: Key, entry: Entry) -> bool {
         if self.held(key, &entry).is_none() {
             let is_below =
@@ -105,13 +108,13 @@ impl Timeline {
         self.insert(key, entry)
     }
 
-    /// Takes in a line with its place. Returns whether it was new.
+    /// Inserts an entry at its key. Returns whether it was new.
     pub(crate) fn insert(&mut self, key: Key, mut entry: Entry) -> bool {
         let held = self.held(key, &entry).and_then(|before| self.take(before));
         let is_new = held.is_none();
         if let Some(held) = held {
             entry.id = held.id;
-            // It was doubtful whether this was said, and it was.
+            // An unconfirmed message turns out to have been sent.
             if !matches!(held.state, DeliveryState::Unconfirmed(_)) {
                 entry.state = held.state;
             }
@@ -126,7 +129,7 @@ impl Timeline {
         let place = self.said.get(&(message.account, message.mid)).copied();
         let place = place.filter(|place| key < place.0 && place.1 == 0 && !self.has(key));
         let Some(place) = place else { return false };
-        // Above the loaded lines it would hide a gap. It comes back with its page.
+        // Before the loaded entries it would hide a gap. It comes back with its page.
         let is_above = self.is_above_loaded(key);
         if let Some(entry) = self.take(place).filter(|_| !is_above) {
             self.put(Place(key, 0), Entry { key: Some(key), time_ms, ..entry });
@@ -134,26 +137,27 @@ impl Timeline {
         true
     }
 
-    /// Whether lines that are not loaded may stand between that key and the first line here.
+    /// Whether unloaded entries may lie between this key and the first loaded one.
     fn is_above_loaded(&self, key: Key) -> bool {
         self.above != Above::Nothing && self.oldest().is_some_and(|oldest| key < oldest)
     }
 
-    /// Where that line stands, if it is here.
+    /// The position of this entry, if it is loaded.
     fn held(&self, key: Key, entry: &Entry) -> Option<Place> {
         let identity = entry.who.as_ref().map(|(account, _)| *account).zip(entry.mid);
         let place = identity.and_then(|identity| self.said.get(&identity).copied());
         place.or_else(|| self.has(key).then_some(Place(key, 0)))
     }
 
-    /// Takes in a note of this program, below all lines that have a place now.
+    /// Appends a local note after all positioned entries.
     pub(crate) fn note(&mut self, entry: Entry) {
         let last = self.placed.last_key_value().map_or(Key::MIN, |(place, _)| place.0);
         self.last_note += 1;
         self.put(Place(last, self.last_note), entry);
     }
 
-    /// Notes from before the first line came go below all lines: above them nobody would see them.
+    /// Moves notes from before the first event to the end, because nobody would see them at the
+    /// top.
     pub(crate) fn lower_notes(&mut self) {
         let early = self.placed.range(..=Place(Key::MIN, u64::MAX));
         let early: Vec<Place> = early.map(|(place, _)| *place).collect();
@@ -164,24 +168,24 @@ impl Timeline {
         }
     }
 
-    /// Takes in something that is being said.
+    /// Appends an outgoing message.
     pub(crate) fn say(&mut self, ticket: Ticket, entry: Entry) {
         self.own.push_back((ticket, entry));
     }
 
-    /// What was being said under that ticket.
+    /// Removes the outgoing message with this ticket.
     pub(crate) fn take_own(&mut self, ticket: Ticket) -> Option<Entry> {
         let at = self.own.iter().position(|(own, _)| *own == ticket)?;
         self.own.remove(at).map(|(_, entry)| entry)
     }
 
-    /// A line that has a place, by its author and his id for it.
+    /// A positioned message, by its author and message ID.
     pub(crate) fn said_mut(&mut self, account: AccountId, mid: Mid) -> Option<&mut Entry> {
         let place = self.said.get(&(account, mid))?;
         self.placed.get_mut(place)
     }
 
-    /// Any line that has a place.
+    /// Any positioned entry.
     pub(crate) fn get(&self, id: EntryId) -> Option<&Entry> {
         self.placed.get(self.ids.get(&id)?)
     }
@@ -208,7 +212,7 @@ impl Timeline {
         Some(entry)
     }
 
-    /// Drops all lines that have a place on the servers.
+    /// Removes all entries that have a key from a server.
     pub(crate) fn clear(&mut self) {
         self.forget(|_| true);
         (self.above, self.below) = (Above::Perhaps, Below::Nothing);
@@ -222,8 +226,9 @@ impl Timeline {
         }
     }
 
-    /// Takes in the newest lines, oldest first, and what is above them. Lines here that are below them stay: they came
-    /// later, or the server lacks them. Lines here that are above them have gaps, and are read again.
+    /// Inserts the newest page, oldest first, and sets what precedes it. Later loaded entries stay:
+    /// they arrived since, or the server lacks them. Earlier ones may have gaps, so they are
+    /// dropped and refetched.
     pub(crate) fn renew(&mut self, newest: Vec<(Key, Entry)>, above: Above) {
         if let Some((first, _)) = newest.first().filter(|_| above != Above::Nothing) {
             self.forget(|key| key < *first);
@@ -234,17 +239,17 @@ impl Timeline {
         }
     }
 
-    /// Whether a line stands there.
+    /// Whether an entry has this key.
     pub(crate) fn has(&self, key: Key) -> bool {
         self.placed.contains_key(&Place(key, 0))
     }
 
-    /// The place of the last line.
+    /// The key of the last entry.
     pub(crate) fn newest(&self) -> Option<Key> {
         self.placed.values().rev().find_map(|entry| entry.key)
     }
 
-    /// The place of the first line.
+    /// The key of the first entry.
     pub(crate) fn oldest(&self) -> Option<Key> {
         self.placed.values().find_map(|entry| entry.key)
     }
@@ -265,12 +270,12 @@ impl Timeline {
         self.below = below;
     }
 
-    /// Lines with a place from the last one up.
+    /// The positioned entries, newest first.
     pub(crate) fn upwards(&self) -> impl Iterator<Item = &Entry> {
         self.placed.values().rev()
     }
 
-    /// Drops lines above the bound: the oldest, or the newest while somebody reads far above.
+    /// Evicts entries over the limit: the oldest, or the newest while the user reads far back.
     pub(crate) fn trim(&mut self, max: usize, keep: Keep) {
         while self.placed.len() > max {
             let end = match keep {
@@ -286,7 +291,7 @@ impl Timeline {
         }
     }
 
-    /// The same when somebody sees that line at the bottom of his screen: the end that is further from it is dropped.
+    /// Evicts entries from the end that is further from `seen`, the lowest entry on screen.
     pub(crate) fn trim_around(&mut self, max: usize, seen: Option<EntryId>) {
         if self.placed.len() <= max {
             return;
@@ -297,7 +302,7 @@ impl Timeline {
         self.trim(max, if is_far_above { Keep::Oldest } else { Keep::Newest });
     }
 
-    /// The line that stands `by` lines below another one, or below the top.
+    /// The entry that is `by` entries after `from`, or after the start.
     pub(crate) fn below_line(
         &self,
         from: Option<EntryId>,
@@ -312,7 +317,7 @@ impl Timeline {
         below.filter(|entry| wanted(entry)).nth(by.saturating_sub(1)).map(|entry| entry.id)
     }
 
-    /// The first wanted line from a place on.
+    /// The first wanted entry at or after a key.
     pub(crate) fn first_from(&self, key: Key, wanted: impl Fn(&Entry) -> bool) -> Found {
         if self.above != Above::Nothing && self.oldest().is_none_or(|oldest| key < oldest) {
             return Found::Above;
@@ -322,7 +327,7 @@ impl Timeline {
         first.map_or(Found::Nowhere, |entry| Found::Here(entry.id))
     }
 
-    /// The first wanted line below the last one that is read.
+    /// The first wanted entry after the last read one.
     pub(crate) fn first_below(
         &self,
         is_read: impl Fn(Key) -> bool,
@@ -340,8 +345,8 @@ impl Timeline {
         if self.above == Above::Nothing { first } else { Found::Above }
     }
 
-    /// If that line is on the screen: the key up to which everything is seen, which is the last one above the next
-    /// wanted line. Notes have no key of their own, and lines on their way stand below all others.
+    /// The key up to which everything has been seen if this entry is on screen: the last key before
+    /// the next wanted entry. Notes have no key, and outgoing messages follow all others.
     pub(crate) fn seen_upto(&self, id: EntryId, wanted: impl Fn(&Entry) -> bool) -> Option<Key> {
         let end = match self.ids.get(&id) {
             Some(place) => {
@@ -356,7 +361,7 @@ impl Timeline {
         seen.find_map(|(_, entry)| entry.key)
     }
 
-    /// Whether a line stands above another one. Lines on their way stand below all others.
+    /// Whether one entry precedes another. Outgoing messages follow all others.
     pub(crate) fn is_above(&self, line: EntryId, other: EntryId) -> bool {
         match (self.ids.get(&line), self.ids.get(&other)) {
             (Some(line), Some(other)) => line < other,
@@ -364,7 +369,7 @@ impl Timeline {
         }
     }
 
-    /// Up to `count` lines that are wanted, the last of them `upto`, or the newest.
+    /// Up to `count` wanted entries, ending at `upto` or at the newest.
     pub(crate) fn window(
         &self,
         count: usize,
@@ -397,7 +402,7 @@ impl Timeline {
     }
 }
 
-/// Which end stays.
+/// Which end of the timeline to keep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Keep {
     Newest,

@@ -1,4 +1,4 @@
-//! What a room is about. Topics come in any order: the one that was set last counts.
+//! A room's topic. Topic events arrive in any order, and the latest wins.
 
 use chatty_core::chat::features::TopicLine;
 use chatty_core::event::Body;
@@ -16,12 +16,13 @@ pub(crate) struct RoomTopic {
     set: Set,
 }
 
-/// Which line set it.
+/// The event that set the topic.
 #[derive(Clone, Copy, Debug)]
 enum Set {
-    /// One that did not come here. If lines came with the room, the first of them is given.
+    /// An event that was not received. Holds the key of the first entry loaded with the room, if
+    /// any.
     Unseen(Option<Key>),
-    /// That one, or a server will soon tell of a later one.
+    /// This event, unless a server soon reports a later one.
     By(Key),
 }
 
@@ -32,7 +33,7 @@ impl Default for Set {
 }
 
 impl RoomTopic {
-    /// Of a room that came with these lines.
+    /// The topic of a room that was opened with these entries.
     pub(crate) fn of(text: &str, lines: &[Line]) -> Self {
         Self { text: text.to_owned(), set: Set::Unseen(lines.first().map(Line::key)) }
     }
@@ -41,8 +42,8 @@ impl RoomTopic {
         &self.text
     }
 
-    /// Takes in a line that sets the topic. Sometimes it is not known here whether the present one was set later. Then
-    /// the likelier one stands until a server tells.
+    /// Applies a topic event. If it is unknown whether the current topic is newer, the likelier one
+    /// stays until a server confirms.
     fn hear(&mut self, line: Key, text: String) -> Sure {
         match self.set {
             Set::By(at) => {
@@ -60,7 +61,7 @@ impl RoomTopic {
         }
     }
 
-    /// A server tells which line set the present topic.
+    /// Applies the event that a server reports as having set the current topic.
     fn told(&mut self, line: Key, text: String) {
         let is_older = matches!(self.set, Set::By(at) if line < at);
         if !is_older {
@@ -77,7 +78,7 @@ enum Sure {
 }
 
 impl View {
-    /// A room has another topic, if that line sets one.
+    /// Updates a room's topic, if this event sets it.
     pub(crate) fn on_topic(&mut self, line: &Line) {
         let conv = ConversationId::Room(line.event.room);
         let Some(Body::Topic(set)) = line.event.body() else { return };
@@ -87,8 +88,8 @@ impl View {
         }
     }
 
-    /// Asks a server which line set the topic of a room. A server that does not know is too old: then the likelier
-    /// topic stands until the room is opened again.
+    /// Asks the server which event set a room's topic. With a server too old to answer, the
+    /// likelier topic stays until the room is reopened.
     pub(crate) fn ask_who_set(&mut self, conv: ConversationId) {
         if let ConversationId::Room(room) = conv {
             self.forget_who_set(conv);
@@ -96,7 +97,8 @@ impl View {
         }
     }
 
-    /// An answer to a question from before the room was opened again would be older than what came with the room.
+    /// Drops a pending topic request, because its response would be older than the reopened room's
+    /// state.
     pub(crate) fn forget_who_set(&mut self, conv: ConversationId) {
         let before = self.asked.iter().find(|(_, asked)| **asked == (conv, Asked::Set));
         if let Some(ticket) = before.map(|(ticket, _)| *ticket) {

@@ -1,17 +1,17 @@
-//! Why there is no server, or none that takes messages: what is tried, and why it fails.
+//! The connection state: which servers were tried, and why none is reachable or accepts messages.
 
 use chatty_core::client::LostWhy;
 use chatty_core::time::Time;
 
 use crate::model::ConnectionState;
 
-/// Most servers whose trouble is remembered.
+/// The maximum number of servers whose errors are remembered.
 const TROUBLES_MAX: usize = 64;
 
-/// What is wrong with a server, in words that name it.
+/// Describes a server's error, including its name.
 pub fn reason(server: &str, why: &LostWhy) -> String {
     let why = match why {
-        // Most of these never were a connection.
+        // Most of these are failed connection attempts.
         LostWhy::Closed(why) => why.clone(),
         LostWhy::Silent => "not responding; is UDP let through?".into(),
         why => why.to_string(),
@@ -19,26 +19,26 @@ pub fn reason(server: &str, why: &LostWhy) -> String {
     if why.contains(server) { why } else { format!("{server}: {why}") }
 }
 
-/// That nothing can be said now, in words.
+/// The notice that no server accepts messages right now.
 pub fn held(server: &str, why: &LostWhy) -> String {
     format!("{server}: {why}. No other server is accepting messages, so yours are queued.")
 }
 
-/// The troubles with each server, while there is none.
+/// The connection state, and each server's error while disconnected.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Troubles {
     is_attached: bool,
     /// Whether an attempt to connect has failed since the last connection.
     dial_failed: bool,
-    /// Since when there is no server; `None` before the first one is asked.
+    /// Since when the client has been disconnected. `None` before the first attempt.
     since: Option<Time>,
-    /// The newest of each server, by its name or address.
+    /// Each server's latest error, by name or address.
     why: Vec<(String, String)>,
     ended: Option<String>,
 }
 
 impl Troubles {
-    /// Servers are asked from now on, if they were not before.
+    /// Records the first connection attempt.
     pub(crate) fn begin(&mut self, now: Time) {
         self.since.get_or_insert(now);
     }

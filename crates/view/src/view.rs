@@ -33,55 +33,56 @@ use crate::trouble::Troubles;
 pub(crate) use ahead::Ahead;
 pub(crate) use divider::Divider;
 
-/// Lines fetched at once.
+/// The number of entries per history page.
 pub(crate) const PAGE: u32 = 50;
-/// Most conversations in the list: far more than anybody has.
+/// The maximum number of listed conversations, far more than any user has.
 const CONVERSATIONS_MAX: usize = 20_000;
-/// The view's own tickets begin here. Programs that ask the client directly stay below.
+/// The first of the view's own tickets. Programs that use the client directly stay below it.
 const TICKETS: u64 = 1 << 62;
-/// Most notes that wait for the first conversation.
+/// The maximum number of notes held until the first conversation opens.
 const EARLY_MAX: usize = 8;
 
-/// What has happened.
+/// An input to the view.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Input {
-    /// From the network, for the client machine.
+    /// A network input for the client state machine.
     Net(client::Input),
-    /// The person did something.
+    /// A user action.
     Action(Action),
-    /// Whether anybody can see this face now.
+    /// The front end became visible or hidden.
     Visibility(Visibility),
 }
 
-/// What a face must do, in this order.
+/// An output that the front end must handle, in order.
 #[derive(Clone, Debug, PartialEq)]
 #[must_use]
 pub enum Output {
-    /// For the network. The client's events come along for programs that keep the account; the view has taken them in
-    /// already.
+    /// An output for the network. Client events are included for programs that store the account;
+    /// the view has already processed them.
     Net(client::Output),
-    /// Keep these bytes for the next start, in the place of those before: what is half said, and where.
+    /// Save these bytes for the next start, replacing the previous ones. They hold the drafts and
+    /// the active conversation.
     Keep(Vec<u8>),
-    /// Something on the screen has changed.
+    /// The snapshot has changed.
     Changed,
-    /// Somebody calls.
+    /// Notify the user of a mention or direct message.
     Notify(Notification),
 }
 
-/// How a view begins.
+/// The configuration of a new view.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// For the client machine.
+    /// The configuration of the client state machine.
     pub client: client::Config,
-    /// Feeds all its randomness.
+    /// The seed for all its randomness.
     pub seed: u64,
-    /// The room in which somebody lands who is in none.
+    /// The room to join if the user is in none.
     pub landing: String,
-    /// What [`Output::Keep`] gave last time; empty if nothing.
+    /// The bytes of the last [`Output::Keep`], or empty if there are none.
     pub kept: Vec<u8>,
 }
 
-/// See the crate.
+/// The state behind a front end. See the crate documentation.
 #[derive(Clone, Debug)]
 pub struct View {
     pub(crate) client: Client,
@@ -91,55 +92,57 @@ pub struct View {
     last_line: u64,
     visits: u64,
     pub(crate) conversations: BTreeMap<ConversationId, Conversation>,
-    /// People who were taken off the list, up to [`CONVERSATIONS_MAX`]. They come back with a new line.
+    /// Direct conversations that the user closed, up to [`CONVERSATIONS_MAX`]. A new message
+    /// reopens one.
     taken_off: BTreeSet<AccountId>,
     /// Groups without messages that the user has opened, up to [`CONVERSATIONS_MAX`]. They are no longer new.
     pub(crate) opened_groups: BTreeSet<RoomId>,
     pub(crate) front: Option<ConversationId>,
-    /// Where its person was before he went through the conversations with news.
+    /// The conversation that was active before the user started stepping through unread ones.
     back_to: Option<ConversationId>,
-    /// What is typed while somebody is looked for.
+    /// Input typed during a user lookup or login.
     ahead: Option<Ahead>,
-    /// The conversation whose older lines are fetched until its first new one is there.
+    /// The conversation whose history is being fetched up to its first unread message.
     pub(crate) seeks_new: Option<ConversationId>,
-    /// The lowest line on the screen, as the face told last.
+    /// The lowest entry on screen, as last reported by the front end.
     lowest: Option<EntryId>,
-    /// What is typed before there is a conversation.
+    /// The draft typed before there is a conversation.
     homeless: String,
-    /// Notes for the first conversation, until there is one.
+    /// Notes held until the first conversation opens.
     early: Vec<(EntryKind, String)>,
-    /// The name I went by last time.
+    /// The user's nickname in the previous run.
     pub(crate) called_before: String,
     pub(crate) sees: Visibility,
     pub(crate) following: Following,
-    /// The last request for what this account has.
+    /// The latest request to follow the account.
     pub(crate) follow: Ticket,
-    /// Conversations whose news are not told yet, at most [`CONVERSATIONS_MAX`]: their servers read them from the disk.
+    /// Conversations whose unread counts the server is still loading, at most
+    /// [`CONVERSATIONS_MAX`].
     awaited: BTreeSet<RoomId>,
-    /// Sorted, since they are searched for each line that is drawn or counted.
+    /// Sorted, because they are searched for every entry drawn or counted.
     pub(crate) settings: Vec<Setting>,
     pub(crate) servers: Vec<Seen>,
     pub(crate) troubles: Troubles,
-    /// My account when a server last took me.
+    /// The account at the last attach.
     account: Option<AccountId>,
     pub(crate) renewals: u64,
-    /// What this device is called in the list of those on which I use my account.
+    /// This device's name in the account's device list.
     pub(crate) device: String,
-    /// Why I am away, if I am: the next server is told, too.
+    /// The away reason, if the user is away. It is sent again to the next server.
     pub(crate) away: Option<String>,
-    /// Whether this server has shown me as away since I said so.
+    /// Whether this server has listed the user as away since they set it.
     pub(crate) is_seen_away: bool,
     pub(crate) affairs: AccountState,
-    /// The link that led here, to be opened once a server has let this account in.
+    /// The startup link, to be redeemed once a server has accepted this account.
     pub(crate) link: Option<(Purpose, Secret)>,
     pub(crate) asked: BTreeMap<Ticket, (ConversationId, Asked)>,
-    /// In which conversation each line is that is on its way.
+    /// The conversation of each outgoing message.
     pub(crate) saying: BTreeMap<Ticket, ConversationId>,
-    /// Those whose conversation is closed by now: its name, a colon, and the text.
+    /// Outgoing messages whose conversation was closed, as its name, a colon and the text.
     pub(crate) left_behind: Vec<(Ticket, String)>,
-    /// Messages that had no answer when the session ended.
+    /// The number of messages that were unacknowledged when the session ended.
     pub(crate) cut_short: usize,
-    /// Texts for somebody who was still looked for then.
+    /// The number of texts whose recipient was still being looked up when the session ended.
     unsaid: usize,
     mark_at: Option<Time>,
     keep_at: Option<Time>,
@@ -147,19 +150,19 @@ pub struct View {
     pub(crate) outputs: VecDeque<Output>,
 }
 
-/// Who counts what is new.
+/// Who computes the unread counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Following {
-    /// Nobody has answered yet.
+    /// No server has responded yet.
     Asked,
     /// The servers do.
     Yes,
-    /// They are too old for that: this session counts what it hears.
+    /// The servers are too old, so this session counts the messages that it receives.
     No,
 }
 
 impl View {
-    /// A view. The first [`Self::handle_timeout`] dials.
+    /// Creates a view. The first [`Self::handle_timeout`] connects.
     pub fn new(config: Config) -> Self {
         let kept = Kept::read(&config.kept);
         let left: Vec<Note> =
@@ -210,57 +213,59 @@ impl View {
         view
     }
 
-    /// The same on a device of that name, by which its person knows it.
+    /// Sets the name by which the user knows this device.
     #[must_use]
     pub fn on_device(mut self, name: String) -> Self {
         self.device = name;
         self
     }
 
-    /// Tells the person an answer that only his face knows.
+    /// Shows the user a response from the front end itself.
     pub fn answer(&mut self, text: String) {
         self.tell_front(EntryKind::Info, text);
     }
 
-    /// Tells the person that something went wrong in his face.
+    /// Shows the user an error from the front end itself.
     pub fn trouble(&mut self, text: String) {
         self.tell_front(EntryKind::Error, text);
     }
 
-    /// The client machine, to ask it things.
+    /// The client state machine, for queries.
     pub const fn client(&self) -> &Client {
         &self.client
     }
 
-    /// The place of a line of the conversation in front among all others, and its author's id for it; `None` for notes
-    /// of this program.
+    /// The key and message ID of an entry of the active conversation. `None` for local notes.
     pub fn place(&self, line: EntryId) -> Option<(Key, Option<Mid>)> {
         let entry = self.conversations.get(&self.front?)?.lines.get(line)?;
         entry.key.map(|key| (key, entry.mid))
     }
 
-    /// The lines on their way, each with its conversation and the ticket by which the client's events call it.
+    /// The outgoing messages, each with the ticket used in the client's events and its
+    /// conversation.
     pub fn saying(&self) -> impl Iterator<Item = (Ticket, ConversationId)> {
         self.saying.iter().map(|(ticket, conv)| (*ticket, *conv))
     }
 
-    /// How often my account got a password or another name. Each time older tokens of it are worth nothing, wherever
-    /// they are kept.
+    /// How many times the account got a password or a new name. Each time invalidates its older
+    /// tokens, wherever they are stored.
     pub const fn renewals(&self) -> u64 {
         self.renewals
     }
 
-    /// How many messages had no answer when the session ended: the client has given them up by then.
+    /// How many messages were unacknowledged when the session ended, and so were abandoned by the
+    /// client.
     pub const fn cut_short(&self) -> usize {
         self.cut_short
     }
 
-    /// How many were for somebody who was still looked for then: they are not kept.
+    /// How many texts were dropped because their recipient was still being looked up when the
+    /// session ended.
     pub const fn unsaid(&self) -> usize {
         self.unsaid
     }
 
-    /// Takes in what has happened.
+    /// Handles an input.
     pub fn handle(&mut self, now: Time, input: Input) {
         self.now = now;
         match input {
@@ -269,7 +274,7 @@ impl View {
                 self.client.handle(now, input);
             }
             Input::Action(act) => {
-                // The text in the box is on the screen already, and what was seen changes little there.
+                // The composer already shows its text, and read markers change little on screen.
                 self.changed |=
                     !matches!(act, Action::SetDraft(_) | Action::MarkRead(_) | Action::LoadOlder);
                 self.act(act);
@@ -302,7 +307,7 @@ impl View {
         [self.client.next_deadline(), self.mark_at, self.keep_at].into_iter().flatten().min()
     }
 
-    /// The next thing to do.
+    /// The next output to handle.
     pub fn poll_output(&mut self) -> Option<Output> {
         if let Some(output) = self.outputs.pop_front() {
             return Some(output);
@@ -310,7 +315,7 @@ impl View {
         std::mem::take(&mut self.changed).then_some(Output::Changed)
     }
 
-    /// Takes in what the client machine tells, and passes on what is for the network.
+    /// Processes the client state machine's outputs, and forwards those for the network.
     fn drain(&mut self) {
         while let Some(output) = self.client.poll_output() {
             match output {
@@ -326,7 +331,7 @@ impl View {
         self.look_on();
     }
 
-    // Shared by the modules below and beside this one.
+    // Helpers shared by child and sibling modules.
 
     pub(crate) const fn line_id(&mut self) -> EntryId {
         self.last_line += 1;
@@ -338,7 +343,7 @@ impl View {
         Ticket(self.last_ticket)
     }
 
-    /// The conversation. It is in the list from now on.
+    /// Returns a conversation, adding it to the list if necessary.
     pub(crate) fn conversation(&mut self, conv: ConversationId, name: &str) -> &mut Conversation {
         if let ConversationId::Person(account) = conv {
             self.taken_off.remove(&account);
@@ -362,14 +367,14 @@ impl View {
         self.client.clock_ms(self.now)
     }
 
-    /// Asks something on behalf of a conversation.
+    /// Sends a request on behalf of a conversation.
     pub(crate) fn ask(&mut self, conv: ConversationId, asked: Asked, ask: client::Ask) {
         let ticket = self.ticket();
         self.asked.insert(ticket, (conv, asked));
         self.client.handle(self.now, client::Input::Command(Command::Ask { ticket, ask }));
     }
 
-    /// The same for what came after the first release.
+    /// Sends a numbered feature request on behalf of a conversation.
     pub(crate) fn ask_feature<F>(&mut self, conv: ConversationId, asked: Asked, feature: &F)
     where
         F: chatty_core::chat::features::Feature,
@@ -379,7 +384,7 @@ impl View {
         self.client.ask(self.now, ticket, feature);
     }
 
-    /// Writes a note of this program into a conversation.
+    /// Adds a local note to a conversation.
     pub(crate) fn tell(&mut self, conv: ConversationId, kind: EntryKind, text: String) {
         let entry = line::note(self.line_id(), kind, text, self.clock_ms());
         if let Some(conversation) = self.conversations.get_mut(&conv) {

@@ -11,7 +11,7 @@ use chatty_simulations::maelstrom::message::LINE_BYTES_MAX;
 use chatty_simulations::maelstrom::node::{Node, Options, Said};
 use clap::Parser;
 
-/// Most lines that wait to be looked at; with more, standard input waits.
+/// The capacity of the input queue. When it is full, reading blocks.
 const LINES_MAX: usize = 1024;
 
 /// chatty's broadcast as a node for Jepsen's Maelstrom: `maelstrom test -w broadcast --bin
@@ -30,10 +30,10 @@ struct Cli {
     hop_ms: u64,
 }
 
-/// What came on standard input.
+/// A line read from standard input.
 enum Came {
     Line(String),
-    /// A line that is too long, or no text.
+    /// A line that is too long or is not UTF-8.
     Unusable(&'static str),
 }
 
@@ -51,7 +51,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Lines of standard input, until its end.
+/// Reads lines from standard input until it ends.
 fn read_lines(to: &SyncSender<Came>) {
     let mut input = std::io::stdin().lock();
     loop {
@@ -76,7 +76,8 @@ fn read_lines(to: &SyncSender<Came>) {
     }
 }
 
-/// Lives until standard input ends: takes all that has come by a moment, then says all that there is to say.
+/// Runs until standard input ends. Each iteration handles all pending input, then writes all
+/// output.
 #[expect(clippy::disallowed_methods, reason = "a process of its own, in real time")]
 fn serve(options: Options, lines: &Receiver<Came>) -> std::io::Result<()> {
     let began = Instant::now();

@@ -1,4 +1,5 @@
-//! What `chatty-simulations` does with worlds: many seeds, one schedule again, a page of one.
+//! The subcommands of `chatty-simulations`: run many seeds, replay a schedule, or render a run as
+//! HTML.
 
 mod page;
 mod replay;
@@ -13,7 +14,7 @@ use std::path::Path;
 use crate::schedule::text::Written;
 use crate::world::{Failure, World};
 
-/// Lives through a schedule with a tape and makes its page.
+/// Runs a world with tracing and renders its HTML report.
 fn draw(title: &str, world: &mut World) -> (String, Option<Failure>) {
     world.tape();
     let failure = crate::live(world).err();
@@ -32,7 +33,7 @@ fn write(path: &Path, text: &str) -> Result<(), String> {
     std::fs::write(path, text).map_err(|e| format!("{}: {e}", path.display()))
 }
 
-/// When something was wrong, and what.
+/// Describes a failure and its time.
 fn words(failure: &Failure) -> String {
     format!("after {:.6} s of its world: {}", failure.at.as_micros() as f64 / 1e6, failure.what)
 }

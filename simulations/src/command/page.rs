@@ -1,4 +1,4 @@
-//! `page`: one run as a page.
+//! `page`: renders one run as an HTML report.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -19,7 +19,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// Does it.
+    /// Runs the subcommand.
     pub fn run(&self) -> ExitCode {
         std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
         let (title, mut world) = match self.what.parse() {

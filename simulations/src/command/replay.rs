@@ -1,4 +1,4 @@
-//! `replay`: schedules from files, once more.
+//! `replay`: reruns schedules from files.
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -25,7 +25,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// Does it.
+    /// Runs the subcommand.
     pub fn run(&self) -> ExitCode {
         std::panic::set_hook(Box::new(|_| {})); // a panic of the core is a broken rule, told below
         let mut code = ExitCode::SUCCESS;
@@ -41,10 +41,10 @@ impl Command {
         code
     }
 
-    /// Replays a file; what it did, as it should or not.
+    /// Replays a file and describes the outcome.
     ///
     /// # Errors
-    /// It cannot be read, or did something else than it says.
+    /// The file cannot be read, or the outcome differs from the one that it declares.
     fn replay(&self, file: &Path) -> Result<String, String> {
         let written = read(file)?;
         let mut world = World::of(&written.schedule);

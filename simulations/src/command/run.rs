@@ -1,5 +1,4 @@
-//! `run`: many seeds, one line when all is well; a seed that is not is made short, written down and
-//! drawn.
+//! `run`: runs many seeds and prints a summary. A failing seed is shrunk, saved and rendered.
 
 use std::collections::BTreeMap;
 use std::io::{IsTerminal, Write};
@@ -19,10 +18,10 @@ use crate::schedule::shrink::shrink;
 use crate::schedule::text::Written;
 use crate::world::{Failure, Report, World};
 
-/// Most failing seeds that are shortened and written down.
+/// The maximum number of failing seeds that are shrunk and saved.
 const WRITTEN_MAX: usize = 3;
 
-/// With this many seeds, every rule of the history has something to judge.
+/// With this many seeds, every history rule must have been exercised.
 const JUDGES_ALL_SEEDS: u64 = 500;
 
 /// Run seeds; each that breaks a rule is named with the command that repeats it, and the first ones
@@ -52,7 +51,7 @@ pub struct Command {
     narrate: bool,
 }
 
-/// What all seeds did together.
+/// The totals over all seeds.
 #[derive(Default)]
 struct Total {
     seeds: u64,
@@ -69,7 +68,7 @@ struct Total {
 }
 
 impl Command {
-    /// Does it.
+    /// Runs the subcommand.
     pub fn run(&self) -> ExitCode {
         std::panic::set_hook(Box::new(|_| {})); // a failed seed prints its own line
         if self.narrate { self.narrate() } else { self.sweep() }
@@ -141,11 +140,12 @@ impl Command {
         }
     }
 
-    /// Makes the schedule of a failing seed short, writes it down and draws it.
+    /// Shrinks a failing seed's schedule, then saves and renders it.
     fn write_seed(&self, seed: u64) -> Result<String, String> {
         let mut world = World::new(seed);
         let Err(first) = crate::live(&mut world) else { return Err("it does not fail".into()) };
-        // The faults that happened, without chance in them. If these fail in another way, those that were drawn.
+        // Start from the faults that actually happened, which involve no randomness. If those fail
+        // differently, start from the generated schedule.
         let lived = shrink(&world.lived(), self.shrink)
             .filter(|shrunk| shrunk.failure.kind() == first.kind());
         let shrunk = match lived {
@@ -224,8 +224,8 @@ impl Command {
 }
 
 impl Total {
-    /// Rules of the history that never had anything to judge, and so have proven nothing. Those on direct messages and
-    /// on shared settings are left out: the world itself checks them.
+    /// The history rules that were never exercised, and so have proven nothing. The rules on direct
+    /// messages and shared settings are excluded, because the world checks those itself.
     fn idle_rules(&self) -> Vec<String> {
         let elsewhere = [Rule::Overheard, Rule::Shared];
         let idle = Rule::ALL
@@ -274,7 +274,7 @@ impl Total {
     }
 }
 
-/// The list in brackets, if there is anything in it.
+/// The list in parentheses, or nothing if it is empty.
 fn listed(counts: &Counts) -> String {
     if counts.is_empty() { String::new() } else { format!(" ({})", list(counts)) }
 }

@@ -1,8 +1,8 @@
-//! What goes wrong, drawn for each run (swarm testing: Groce et al., 2012): which faults are on,
-//! how hard and how often, and how tight the bounds are, so that runs differ in kind and not only
-//! in luck.
+//! The kinds of fault. Each run randomly chooses which faults are enabled, their strength and
+//! frequency, and how tight the limits are (swarm testing: Groce et al., 2012), so that runs differ
+//! in kind and not only by chance.
 //!
-//! A new kind of fault is a line here and an arm in `strike`.
+//! A new kind of fault needs a line here and a match arm in `injection`.
 
 mod swarm;
 
@@ -22,12 +22,12 @@ macro_rules! faults {
             /// All kinds.
             pub const ALL: &[Self] = &[$(Self::$name),+];
 
-            /// Its name in schedules and on pages.
+            /// Its name in schedules and reports.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$name => $text,)+ }
             }
 
-            /// What it is, in a sentence.
+            /// A one-sentence description.
             pub const fn words(self) -> &'static str {
                 match self { $(Self::$name => concat!($($doc),+),)+ }
             }
@@ -40,91 +40,93 @@ macro_rules! faults {
     };
 }
 
-// The first seventeen stand in the order in which the first edition drew them: see
+// The first seventeen are in the order that the simulator's first version used: see
 // `Swarm::draw_first`.
 faults! {
-    /// A server dies; what it had not synced is gone.
+    /// A server crashes and loses everything that it had not synced.
     Crash = "crash",
-    /// All servers die at once.
+    /// All servers crash at once.
     CrashAll = "crash-all",
-    /// A server's disk is lost; the slot comes back with a new one, empty or from a backup.
+    /// A server's disk is lost. The server returns with a new one, empty or from a backup.
     Wipe = "wipe",
-    /// A server comes back with an older state of its disk, and is wiped when it is found out.
+    /// A server restarts with an older state of its disk, and is wiped when that is detected.
     RollBack = "roll-back",
-    /// Two servers hear nothing of each other.
+    /// Two servers cannot reach each other.
     Cut = "cut",
-    /// One server hears another, and not the other way round.
+    /// Traffic between two servers passes in only one direction.
     OneWay = "one-way",
-    /// A server is cut off from all others, and its clients stay.
+    /// A server is cut off from all others but keeps its clients.
     Isolate = "isolate",
-    /// A connection between two servers breaks and is made anew.
+    /// A connection between two servers breaks and is reestablished.
     Reset = "reset",
     /// All connections between servers break at once.
     ResetAll = "reset-all",
-    /// A server stands still.
+    /// A server is paused.
     Pause = "pause",
     /// A server's wall clock jumps by seconds, and back later.
     Clock = "clock",
-    /// A server's fsyncs take long.
+    /// A server's fsyncs are slow.
     SlowDisk = "slow-disk",
-    /// A server's disk takes no writes.
+    /// A server's disk rejects writes.
     DiskFull = "disk-full",
-    /// A server's disk is damaged: what is right of it is kept, and it knows that.
+    /// A server's disk is damaged. The server detects that and keeps the intact part.
     Damage = "damage",
-    /// A client hears nothing of its server.
+    /// A client cannot reach its server.
     ClientCut = "client-cut",
     /// A client's connection breaks.
     ClientReset = "client-reset",
-    /// A server is stopped in good order.
+    /// A server is stopped gracefully.
     Stop = "stop",
-    /// A server dies in the middle of a write; the beginning of it is on the disk.
+    /// A server crashes during a write, whose first part reaches the disk.
     Torn = "torn",
-    /// The servers fall into two groups that hear nothing of each other.
+    /// The servers split into two groups that cannot reach each other.
     Partition = "partition",
-    /// A way between two servers, or all ways of one, is cut and heals, again and again.
+    /// A link between two servers, or all links of one, repeatedly fails and recovers.
     Flap = "flap",
-    /// Nothing arrives anywhere for some milliseconds, also at clients; perhaps several times.
+    /// The whole network, including clients, stalls for some milliseconds, possibly several times.
     Blip = "blip",
-    /// Packets between two servers are lost and sent again.
+    /// Packets between two servers are lost and retransmitted.
     Loss = "loss",
-    /// What one server says reaches another late.
+    /// Traffic from one server to another is delayed.
     SlowLink = "slow-link",
-    /// Few bytes a second get from one server to another.
+    /// The bandwidth from one server to another is low.
     NarrowLink = "narrow-link",
-    /// A server's wall clock is off by less than is allowed.
+    /// A server's wall clock is skewed within the allowed limit.
     Skew = "skew",
-    /// A server does everything late.
+    /// A server is slow at everything.
     SlowServer = "slow-server",
-    /// A copy of a server's disk is started beside it.
+    /// A second server is started from a copy of a server's disk.
     Copy = "copy",
-    /// A server is drained, and goes on or stops.
+    /// A server is drained, and then resumes or stops.
     Drain = "drain",
-    /// A server and its clients are told, wrongly, that the other side's process is gone.
+    /// A server and its clients get a false signal that the other side's process has died.
     FalseHint = "false-hint",
-    /// A client dies and comes back with what it had written down.
+    /// A client crashes and restarts from its journal.
     ClientCrash = "client-crash",
-    /// A client dies and comes back as somebody else.
+    /// A client crashes and restarts with a new account.
     ClientForgets = "client-forgets",
-    /// A client takes its lines in slowly.
+    /// A client reads slowly.
     SlowClient = "slow-client",
-    /// A client's connection breaks before an answer to something it said arrives.
+    /// A client's connection breaks before the acknowledgement of a message arrives.
     AnswerLost = "answer-lost",
-    /// A server says and writes things of a newer minor version, which the others do not know.
+    /// A server sends and writes data of a newer minor version that the others don't know.
     Newer = "newer",
-    /// A machine is cloned with its memory: one run of a server goes on twice.
+    /// A machine is cloned with its memory, so one run of a server continues twice.
     Clone = "clone",
-    /// A server's certificate ends, and is renewed later: who is connected stays, nobody comes.
+    /// A server's certificate expires and is renewed later. Existing connections stay and new ones
+    /// fail.
     Expired = "expired",
     /// Bits flip on a server's disk, and all servers are asked to verify theirs.
     Rot = "rot",
-    /// All servers are started again as the release before, one after the other, and then upgraded.
+    /// All servers are restarted in turn as the previous release, and then upgraded.
     Upgrade = "upgrade",
 }
 
 impl Fault {
-    /// How many there were in the first edition.
+    /// The number of kinds in the simulator's first version.
     pub const FIRST: usize = 17;
-    /// How many a seed draws by its own luck; those that came later have luck of their own.
+    /// The number of kinds that a seed's main random stream chooses from. Later kinds have their
+    /// own streams.
     pub const SECOND: usize = 33;
 }
 

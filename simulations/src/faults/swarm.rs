@@ -1,4 +1,4 @@
-//! What one run is made of, and how it is drawn.
+//! The parameters of one run, and how they are generated.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -9,45 +9,45 @@ use chatty_core::rng::Rng;
 
 use super::Fault;
 
-/// What one run is made of.
+/// The parameters of one run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Swarm {
-    /// Servers.
+    /// The number of servers.
     pub servers: usize,
-    /// Clients.
+    /// The number of clients.
     pub clients: usize,
-    /// Rooms.
+    /// The number of rooms.
     pub rooms: usize,
-    /// Messages sent in all.
+    /// The total number of messages sent.
     pub messages: usize,
-    /// How long messages and faults happen; then everything is healed.
+    /// How long messages and faults occur before everything is healed.
     pub turmoil: Duration,
-    /// The faults that are on, and the greatest strength of each: 1 to 100.
+    /// The enabled faults, each with its maximum strength from 1 to 100.
     pub faults: Vec<(Fault, u8)>,
-    /// How many of them happen.
+    /// How many faults are injected.
     pub strikes: usize,
-    /// How long one way takes at least, and the jitter on top, in microseconds.
+    /// The minimum one-way delay and the added jitter, in microseconds.
     pub delay_micros: (u64, u64),
-    /// How unlike the ways between servers are: each takes up to this many times longer.
+    /// How much the links between servers vary: each is up to this many times slower.
     pub unlike: u8,
-    /// Most that each server's clock is off by itself.
+    /// The maximum baseline skew of a server's clock.
     pub clocks_ms: u64,
-    /// An fsync, in microseconds.
+    /// The minimum duration of an fsync and the added jitter, in microseconds.
     pub fsync_micros: (u64, u64),
     /// How many links push a log to a server.
     pub feeds: Feeds,
-    /// Who pushes what to begin with.
+    /// The initial state of the broadcast mesh.
     pub mesh: Mesh,
-    /// How long messages are kept.
+    /// How long messages are retained.
     pub retention: Retention,
-    /// Bounds, often tight.
+    /// The servers' limits, often tight.
     pub limits: Limits,
 }
 
-/// A bound that is drawn: its name, and where it is.
+/// A randomized limit: its name and an accessor.
 pub type Bound = (&'static str, fn(&mut Limits) -> &mut usize);
 
-/// All bounds that are drawn.
+/// All randomized limits.
 pub const BOUNDS: &[Bound] = &[
     ("tail_events", |limits| &mut limits.tail_events),
     ("buffer_events", |limits| &mut limits.buffer_events),
@@ -97,7 +97,7 @@ impl std::fmt::Display for Swarm {
 }
 
 impl Swarm {
-    /// Servers and clients in peace.
+    /// A run without faults.
     pub fn calm(servers: usize, clients: usize) -> Self {
         Self {
             servers,
@@ -118,7 +118,7 @@ impl Swarm {
         }
     }
 
-    /// Draws a run.
+    /// Generates a run's parameters.
     pub fn draw(rng: &mut Rng) -> Self {
         let mut faults: Vec<(Fault, u8)> = Vec::new();
         for _ in 0..1 + rng.below(5) {
@@ -146,8 +146,8 @@ impl Swarm {
         }
     }
 
-    /// Draws a run as the first edition did, which knew fewer kinds of fault, all hard, and links
-    /// that are alike: histories that once broke a rule are named by seeds of it.
+    /// Generates parameters as the simulator's first version did: fewer kinds of fault, all at full
+    /// strength, and uniform links. Regression seeds from that time depend on it.
     pub fn draw_first(rng: &mut Rng) -> Self {
         let feeds = feeds(rng);
         let mut faults: Vec<(Fault, u8)> = Vec::new();
@@ -172,7 +172,8 @@ impl Swarm {
             feeds,
             retention: retention(rng),
             limits: limits(rng),
-            // From a copy: the first seeds did not draw it, and all other draws of a seed must stay the same.
+            // Use a copy of the generator, because the early seeds didn't draw this and their other
+            // values must not change.
             mesh: Mesh { start: start(&mut rng.clone()), ..Mesh::default() },
         }
     }
@@ -186,8 +187,8 @@ fn feeds(rng: &mut Rng) -> Feeds {
     }
 }
 
-/// How near a server must be to take clients. From a copy of the randomness: the first seeds did not draw it, and all
-/// other draws of a seed must stay the same.
+/// Randomizes how far a server may lag and still accept clients. It uses a copy of the generator,
+/// because the early seeds didn't draw this and their other values must not change.
 fn attach_lag(mut limits: Limits, mut rng: Rng) -> Limits {
     if rng.one_in(3) {
         limits.attach_lag = 1 + rng.below(60) as usize;
@@ -195,7 +196,8 @@ fn attach_lag(mut limits: Limits, mut rng: Rng) -> Limits {
     limits
 }
 
-/// Bounds on what all logs and all clients together make a server hold; drawn as [`attach_lag`] is.
+/// Randomizes the memory limits across all logs and all clients, with a copy of the generator like
+/// [`attach_lag`].
 fn together(mut limits: Limits, mut rng: Rng) -> Limits {
     rng.bits(); // not by the same luck
     if rng.one_in(3) {
@@ -205,7 +207,7 @@ fn together(mut limits: Limits, mut rng: Rng) -> Limits {
         limits.requests_bytes = rng.below(3000) as usize;
     }
     if rng.one_in(4) {
-        // A page must fit.
+        // A page of history must fit.
         limits.answers_bytes = 80_000 + rng.below(80_000) as usize;
     }
     if rng.one_in(4) {
@@ -214,12 +216,12 @@ fn together(mut limits: Limits, mut rng: Rng) -> Limits {
     limits
 }
 
-/// Begins with everybody pushing everything, or as if all had pruned already.
+/// Starts with every server pushing every log, or with the mesh already pruned.
 fn start(rng: &mut Rng) -> Start {
     if rng.one_in(2) { Start::Pruned } else { Start::Flooded }
 }
 
-/// Mostly everything is kept; otherwise so little that floors move in a short run.
+/// Usually retains everything, otherwise so little that retention cutoffs advance in a short run.
 fn retention(rng: &mut Rng) -> Retention {
     match rng.below(6) {
         0 => Retention { age_ms: 500 + rng.below(4000), messages: 0 },
@@ -228,7 +230,7 @@ fn retention(rng: &mut Rng) -> Retention {
     }
 }
 
-/// Bounds so tight that they are reached in a short run.
+/// Limits that are tight enough to be reached in a short run.
 fn limits(rng: &mut Rng) -> Limits {
     let mut limits = Limits::default();
     if rng.one_in(2) {

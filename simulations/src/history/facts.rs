@@ -1,4 +1,4 @@
-//! The operations of a history, sorted for the rules.
+//! A history's operations, indexed for the rules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,26 +14,27 @@ use super::{Did, History, Op, Server, Session, Shown, What};
 #[derive(Clone, Debug)]
 pub(super) struct Sent {
     pub(super) room: RoomId,
-    /// Where in the history it was said, and when.
+    /// The index and time at which it was sent.
     pub(super) index: usize,
     pub(super) at: Time,
     pub(super) answers: Vec<Answer>,
     pub(super) fate: Fate,
 }
 
-/// What a sender knows of a message that was not acknowledged.
+/// What a sender knows about an unacknowledged message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fate {
-    /// It may have happened.
+    /// It may have been posted.
     Open,
-    /// It did not happen.
+    /// It was definitely not posted.
     Refused,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Answer {
     pub(super) index: usize,
-    /// From where in the history on this answer may have been given: it is under way before it is heard.
+    /// The earliest index at which the server may have sent this answer, which was in flight before
+    /// it was received.
     pub(super) since: usize,
     pub(super) at: Time,
     pub(super) identity: Identity,
@@ -43,33 +44,33 @@ pub(super) struct Answer {
 }
 
 impl Sent {
-    /// The places that answers named.
+    /// The timeline positions that its answers gave.
     pub(super) fn keys(&self) -> impl Iterator<Item = Key> {
         self.answers.iter().filter_map(|answer| answer.key)
     }
 
-    /// Its identity, once a server has said it.
+    /// Its identity, once a server has acknowledged it.
     pub(super) fn identity(&self) -> Option<Identity> {
         self.answers.first().map(|answer| answer.identity)
     }
 }
 
-/// When only some servers reached each other.
+/// A network partition between servers.
 #[derive(Clone, Debug)]
 pub(super) struct Cut {
     pub(super) from: Time,
-    /// `Time::MAX` if it was never healed.
+    /// `None` if it was never healed.
     pub(super) until: Option<Time>,
     pub(super) sides: Vec<BTreeSet<Server>>,
 }
 
-/// A line that a session was shown, by itself or on a page.
+/// A message that a session received, live or on a page.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sight {
     pub(super) index: usize,
     pub(super) at: Time,
     pub(super) session: Session,
-    /// Which server showed it, if that is known.
+    /// The server that delivered it, if known.
     pub(super) server: Option<Server>,
     pub(super) room: RoomId,
     pub(super) line: Shown,
@@ -78,35 +79,36 @@ pub(super) struct Sight {
     pub(super) late: bool,
 }
 
-/// How a line was shown.
+/// How a message was received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SightKind {
     Told,
     OnPage,
 }
 
-/// A stamp further ahead than this, in milliseconds, comes from a clock that is off: a server that hears a majority
-/// gives none.
+/// A timestamp more than this many milliseconds ahead comes from a wrong clock. A server that
+/// reaches a majority issues none.
 const AHEAD_MS: u64 = 1000;
-/// How long something that a server said can be under way: after that its client has left it.
+/// The longest that a server's response can be in flight. After that, the client has left the
+/// server.
 const UNDER_WAY: Duration = Duration::from_secs(2);
 
-/// Everything the rules ask for.
+/// The lookups that the rules need.
 pub(super) struct Facts<'a> {
     pub(super) history: &'a History,
     pub(super) sent: BTreeMap<(Session, u64), Sent>,
     pub(super) sights: Vec<Sight>,
     /// For each room, the final timeline of each server.
     pub(super) finals: BTreeMap<RoomId, BTreeMap<Server, &'a [Shown]>>,
-    /// The place of each message in the final timelines: the smallest, if they differ.
+    /// Each message's position in the final timelines, or the smallest if they differ.
     pub(super) places: BTreeMap<Identity, Shown>,
     /// Which messages are in the final timeline of which server.
     held: BTreeSet<(Identity, Server)>,
     pub(super) cuts: Vec<Cut>,
-    /// Where in the history each server lost its disk last.
+    /// The index at which each server last lost its disk.
     pub(super) disks_lost: BTreeMap<Server, usize>,
     pub(super) accounts: BTreeMap<Session, AccountId>,
-    /// Which server each session was attached to, from which place in the history on.
+    /// The servers that each session was attached to, with the index of each attach.
     attached: BTreeMap<Session, Vec<(usize, Server)>>,
 }
 
@@ -218,27 +220,28 @@ impl<'a> Facts<'a> {
         }
     }
 
-    /// Whether a line that was told at that moment has a stamp far ahead of it. Such a line stays where it is, and no
-    /// clock follows it: what is said later has smaller keys, and is not late.
+    /// Whether a message delivered at this time has a timestamp far in the future. Such a message
+    /// keeps its position and no clock follows it, so later messages have smaller keys without
+    /// being late.
     pub(super) fn is_ahead(&self, key: Key, at: Time) -> bool {
         let now_ms = self.history.began_ms + at.as_micros() / 1000;
         key.hlc.ms() > now_ms + AHEAD_MS
     }
 
-    /// Where the history was when a correct clock showed that time.
+    /// The index that the history had reached when a correct clock showed this time.
     pub(super) fn index_at(&self, hlc: Hlc) -> usize {
         let is_before = |op: &Op| self.history.began_ms + op.at.as_micros() / 1000 < hlc.ms();
         self.history.ops.partition_point(is_before)
     }
 
-    /// The server to which a session was last attached at that place in the history.
+    /// The server to which a session was last attached at this index.
     pub(super) fn server_of(&self, session: Session, index: usize) -> Option<Server> {
         let all = self.attached.get(&session)?;
         all.iter().rev().find(|(since, _)| *since <= index).map(|(_, server)| *server)
     }
 
-    /// From where in the history on a server may have said what a session heard there: from the attach on, but for no
-    /// longer than a client waits for a silent server.
+    /// The earliest index at which a server may have sent what a session received at `index`. It is
+    /// no earlier than the attach, and within the time that a client waits for a silent server.
     fn said_since(&self, session: Session, index: usize) -> usize {
         let all = self.attached.get(&session).into_iter().flatten();
         let attached = all.map(|(since, _)| *since).take_while(|since| *since <= index).last();
@@ -247,31 +250,32 @@ impl<'a> Facts<'a> {
         attached.unwrap_or(index).max(self.history.ops.partition_point(left))
     }
 
-    /// Whether something that a session was shown may be gone with the disk of its server. What was under way when that
-    /// disk was lost is heard after the loss.
+    /// Whether something that a session received may have been lost with its server's disk. Data in
+    /// flight at the loss is received after it.
     pub(super) fn may_be_gone(&self, session: Session, index: usize) -> bool {
         let since = self.said_since(session, index);
         self.server_of(session, index).is_some_and(|of| self.is_disk_lost_after(of, since))
     }
 
-    /// Who a session is, once it is attached.
+    /// A session's account, once it has attached.
     pub(super) fn account(&self, session: Session) -> AccountId {
         self.accounts.get(&session).copied().unwrap_or_default()
     }
 
-    /// Whether a server's disk was lost after that place in the history.
+    /// Whether a server's disk was lost after this index.
     pub(super) fn is_disk_lost_after(&self, server: Server, index: usize) -> bool {
         self.disks_lost.get(&server).is_some_and(|lost| *lost > index)
     }
 
-    /// The servers in whose final timeline of its room that message is not.
+    /// The servers whose final timeline of the room lacks this message.
     pub(super) fn absent(&self, identity: &Identity) -> Vec<Server> {
         let readers = self.finals.get(&identity.room).into_iter().flat_map(BTreeMap::keys);
         readers.copied().filter(|server| !self.held.contains(&(*identity, *server))).collect()
     }
 
-    /// An acknowledgement of an event that is not there any more, and where a repetition of it is: a message that is
-    /// held at several places stands at the smallest. If it was only stored, and that disk was lost, it does not count.
+    /// Finds an acknowledgement of an event that no longer exists, and the position of its resent
+    /// copy. A message stored at several positions appears at the smallest. An event that was only
+    /// stored on a disk that was lost doesn't count.
     pub(super) fn lost_event<'s>(&self, sent: &'s Sent) -> Option<(&'s Answer, Key)> {
         let place = self.places.get(&sent.identity()?)?.key;
         let is_gone = |answer: &&Answer| {
@@ -282,7 +286,7 @@ impl<'a> Facts<'a> {
         sent.answers.iter().find(is_gone).map(|answer| (answer, place))
     }
 
-    /// The best level that a server said of a message, with where and by whom.
+    /// The answer with the highest durability level.
     pub(super) fn best(sent: &Sent) -> Option<&Answer> {
         sent.answers.iter().max_by_key(|answer| answer.level)
     }

@@ -1,4 +1,4 @@
-//! Counts and times of a history.
+//! Counts and latencies computed from a history.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -10,61 +10,63 @@ use chatty_core::time::Time;
 use super::facts::{Facts, Fate, SightKind};
 use super::{Did, History, Session, What};
 
-/// What a history amounts to.
+/// The statistics of a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Figures {
-    /// Messages said.
+    /// Messages sent.
     pub sent: usize,
     /// Of those, acknowledged as replicated.
     pub replicated: usize,
-    /// Acknowledged as stored and never as more.
+    /// Acknowledged as stored but never as replicated.
     pub stored_only: usize,
-    /// Messages that were definitely not said.
+    /// Messages that were definitely not posted.
     pub refused: usize,
-    /// Messages without an answer, or with one that leaves it open.
+    /// Messages with no answer, or an inconclusive one.
     pub unknown: usize,
     /// Acknowledged as replicated and not in every final timeline.
     pub replicated_lost: usize,
-    /// Acknowledged as stored only and not in every final timeline, whether that breaks a promise
-    /// or the one disk was lost.
+    /// Acknowledged only as stored and missing from a final timeline, whether that violates a
+    /// guarantee or the only disk was lost.
     pub stored_lost: usize,
-    /// Acknowledged, then lost by the servers (though no disk was lost), and there all the same because the sender said
-    /// it again.
+    /// Acknowledged, then lost by the servers although no disk was lost, and present only because
+    /// the sender resent it.
     pub repaired: usize,
-    /// Lines shown to sessions, without those on pages.
+    /// Messages delivered live to sessions, excluding pages.
     pub shown: usize,
     /// Pages read.
     pub pages: usize,
-    /// From when a message was said to its first answer.
+    /// The time from sending a message to its first answer.
     pub answered: Quantiles,
-    /// From when a message was said to `replicated`.
+    /// The time from sending a message to `replicated`.
     pub until_replicated: Quantiles,
-    /// From when a message was said to when a session was shown it, for every session and message.
+    /// The time from sending a message to its delivery, for every session and message.
     pub visible: Quantiles,
-    /// From the first answer to a message until the last session was shown it; zero if all had seen it by then.
+    /// The time from a message's first answer to its last delivery. It is zero if every session
+    /// already had it.
     pub stale: Quantiles,
-    /// By session.
+    /// The longest waits of each session.
     pub stalls: BTreeMap<Session, Stall>,
 }
 
 /// A distribution of times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Quantiles {
-    /// How many there are.
+    /// The number of samples.
     pub count: usize,
     /// The median.
     pub p50: Duration,
-    /// 99 of 100 are no longer.
+    /// The 99th percentile.
     pub p99: Duration,
-    /// The longest.
+    /// The maximum.
     pub max: Duration,
 }
 
 impl Quantiles {
-    /// Of these times.
+    /// Computes the quantiles of these times.
     pub fn of(mut times: Vec<Duration>) -> Self {
         times.sort_unstable();
-        // The nearest rank: the smallest time that is not exceeded by this many percent.
+        // Nearest-rank method: the smallest sample that at least this percentage of samples does
+        // not exceed.
         let at = |percent: usize| {
             let rank = (times.len() * percent).div_ceil(100).max(1);
             times.get(rank - 1).copied().unwrap_or_default()
@@ -73,30 +75,30 @@ impl Quantiles {
     }
 }
 
-/// How long a session had to wait.
+/// The longest waits of a session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stall {
-    /// The longest that one of its messages waited for its first answer (or for the end).
+    /// The longest that one of its messages waited for its first answer, or for the end of the run.
     pub answer: Duration,
-    /// The longest time in which it heard nothing, though somebody had said something in a room that it had open. It
-    /// counts only if it began before the last message.
+    /// The longest time that it received nothing although messages were sent to a room that it had
+    /// open. A silence counts only if it started before the last message.
     pub silence: Duration,
 }
 
 impl Stall {
-    /// The longer one.
+    /// The longer of the two.
     pub fn longest(&self) -> Duration {
         self.answer.max(self.silence)
     }
 }
 
-/// Counts and measures a history.
+/// Computes a history's statistics.
 pub fn figures(history: &History) -> Figures {
     let facts = Facts::of(history);
     let mut figures = Figures { sent: facts.sent.len(), ..Figures::default() };
     let end = history.ops.last().map(|op| op.at).unwrap_or_default();
     let (mut answered, mut replicated) = (Vec::new(), Vec::new());
-    // When each message was said, and first acknowledged.
+    // When each message was sent and first acknowledged.
     let mut said = BTreeMap::new();
     for ((session, _), sent) in &facts.sent {
         let stall = figures.stalls.entry(*session).or_default();
@@ -155,7 +157,8 @@ const fn is_page(what: &What) -> bool {
     matches!(what, What::Client(_, Did::Read { .. }))
 }
 
-/// How long each session that had a room open heard nothing while something was said there.
+/// For each session with an open room, the longest time that it received nothing while messages
+/// were sent there.
 fn silences(history: &History, facts: &Facts<'_>) -> BTreeMap<Session, Duration> {
     let mut spans: BTreeMap<RoomId, (Time, Time)> = BTreeMap::new();
     for sent in facts.sent.values() {
@@ -185,7 +188,7 @@ fn silences(history: &History, facts: &Facts<'_>) -> BTreeMap<Session, Duration>
         let mut longest = Duration::ZERO;
         let heard = heard.get(&session).into_iter().flatten().copied();
         for at in heard.filter(|at| *at >= from).chain([until]) {
-            // Something heard after the last word may be late, but it ends a silence all the same.
+            // Something received after the last message may be late, but it still ends a silence.
             longest = longest.max(at.since(last));
             last = last.max(at);
             if at >= until {

@@ -1,13 +1,13 @@
-//! What the clients of a run were told, and whether that is possible.
+//! Records what the clients of a run observed, and checks whether that is consistent.
 //!
-//! A [`History`] is what anybody outside the servers can know: what each session sent, was answered
-//! and was shown, what each server's timelines were in the end, and which faults there were. It
-//! knows nothing of how it came about, so the simulator and real processes use the same one.
-//! [`check`] holds it against the promises, one [`Rule`] each; [`figures`] counts and measures. It cannot
-//! see what no client was told, nor what healed before anybody read.
+//! A [`History`] holds what is visible from outside the servers: what each session sent and
+//! received, each server's final timelines, and the faults. It doesn't depend on how it was
+//! produced, so the simulator and real processes share it. [`check`] tests it against the
+//! guarantees, one [`Rule`] each, and [`stats()`] computes statistics. It cannot see what no client
+//! observed, or what was repaired before anyone read it.
 //!
-//! Whoever records a history must put the operations of one session in the order in which its program did and heard
-//! them, and a [`Did::Sent`] before anything that followed from it.
+//! A recorder must add each session's operations in the order in which its program performed and
+//! received them, and a [`ClientOp::Sent`] before anything that it caused.
 
 mod facts;
 mod figures;
@@ -27,10 +27,10 @@ use chatty_core::time::{Hlc, Key, Time};
 pub use figures::{Figures, Quantiles, Stall, figures};
 pub use rules::{Verdict, check, judge};
 
-/// A server, by its place in [`History::servers`]. All of them vote.
+/// A server, as an index into [`History::servers`]. All of them vote.
 pub type Server = usize;
-/// A session, by its place in [`History::sessions`]: one run of one client, fail-overs included. A
-/// client that was started again is another session, perhaps of the same account.
+/// A session, as an index into [`History::sessions`]. It is one run of one client, including
+/// failovers. A restarted client is a new session, possibly of the same account.
 pub type Session = usize;
 
 /// One run, as seen from outside.
@@ -40,28 +40,28 @@ pub struct History {
     pub servers: Vec<String>,
     /// The sessions' names.
     pub sessions: Vec<String>,
-    /// The rooms, and what they are called.
+    /// The rooms and their names.
     pub rooms: BTreeMap<RoomId, String>,
-    /// The rooms of direct messages, and between whom.
+    /// The rooms of direct conversations, with their two accounts.
     pub directs: BTreeMap<RoomId, [AccountId; 2]>,
-    /// Messages that may be missing for somebody who had the room open.
+    /// Messages that a session with the room open may legitimately have missed.
     pub unshown: BTreeSet<(RoomId, Mid)>,
     /// Runs that two machines continued at once.
     pub twice: BTreeSet<Origin>,
-    /// The right time when the run began, in unix milliseconds.
+    /// The true start time of the run, in Unix milliseconds.
     pub began_ms: u64,
-    /// What happened, in the order recorded.
+    /// The operations, in recording order.
     pub ops: Vec<Op>,
 }
 
 impl History {
-    /// Removes all that concerns messages which rooms no longer keep, by their floors in unix milliseconds: nothing is
-    /// promised of them.
+    /// Removes everything about messages below their room's retention cutoff, given in Unix
+    /// milliseconds. No guarantees apply to them.
     pub fn forget_below(&mut self, floors: &BTreeMap<RoomId, u64>) {
         self.forget(|room, mid| floors.get(room).is_none_or(|floor| mid.unix_ms() > *floor));
     }
 
-    /// Removes all that concerns messages of which nothing is promised.
+    /// Removes everything about the messages that `keeps` rejects, to which no guarantees apply.
     pub fn forget(&mut self, keeps: impl Fn(&RoomId, Mid) -> bool) {
         let mut gone: BTreeSet<(Session, u64)> = BTreeSet::new();
         let mut rooms = BTreeMap::new();
@@ -96,47 +96,47 @@ impl History {
     }
 }
 
-/// Something that happened.
+/// One operation of a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Op {
-    /// When, since the run began, by one clock for all.
+    /// The time since the run started, by one global clock.
     pub at: Time,
-    /// What.
+    /// The operation.
     pub what: What,
 }
 
-/// What may happen.
+/// The kinds of operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum What {
-    /// A session did or heard something.
+    /// A session did or received something.
     Client(Session, Did),
-    /// From now on only servers of one side reach each other.
+    /// From now on, only servers on the same side can reach each other.
     Cut(Vec<BTreeSet<Server>>),
-    /// From now on all reach each other again; stands when the first packet may pass.
+    /// All servers can reach each other again. It is recorded when the first packet can pass.
     Healed,
     /// A server's process was killed or stopped.
     Down(Server),
     /// A server was started.
     Up(Server),
-    /// A server's disk was lost: what is on no other is gone.
+    /// A server's disk was lost, along with everything that was on no other.
     DiskLost(Server),
-    /// The whole timeline of a room on one server after everything came to rest. For each server and room the last one
-    /// counts.
+    /// A room's whole timeline on one server after the run has settled. The last one per server and
+    /// room counts.
     Final(Server, RoomId, Vec<Shown>),
-    /// All else that a server shows of a room after everything came to rest. The last one counts.
+    /// The rest of a room's state on one server after the run has settled. The last one counts.
     State(Server, RoomId, State),
 }
 
-/// What a room has besides its timeline.
+/// A room's state besides its timeline.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
     /// Its topic; empty if none.
     pub topic: String,
-    /// Its members, and the name of each.
+    /// Its members and their names.
     pub members: BTreeMap<AccountId, String>,
 }
 
-/// Something that is set rather than said: of two changes the one at the higher place counts.
+/// A last-writer-wins value: the change with the higher key counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subject {
     /// A room's topic.
@@ -145,195 +145,198 @@ pub enum Subject {
     Nick(AccountId),
 }
 
-/// What a session may do or hear.
+/// Something that a session does or receives.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Did {
-    /// It is attached to a server, which lacks what it saw elsewhere of these logs.
+    /// It attached to a server.
     Attached {
-        /// As whom.
+        /// Its account.
         account: AccountId,
-        /// Where.
+        /// The server.
         server: Server,
         /// Logs of which the server lacks events that this session has seen.
         stale: BTreeSet<Origin>,
     },
-    /// Its server is gone.
+    /// It lost its server.
     Lost,
-    /// It is shown a room from now on.
+    /// It receives a room's messages from now on.
     Opened {
-        /// Which.
+        /// The room.
         room: RoomId,
-        /// The server's clock then: the session joined at this time or earlier, if it did.
+        /// The server's clock at that moment. If the session joined, it did so no later.
         since: Hlc,
     },
     /// It was told that it is no longer in a room.
     Closed(RoomId),
-    /// It said something; answers name the ticket.
+    /// It sent a message. Answers refer to the ticket.
     Sent {
-        /// The session's own number for it.
+        /// The session's own number for the message.
         ticket: u64,
-        /// Where.
+        /// The room.
         room: RoomId,
     },
-    /// A message of it reached a level.
+    /// One of its messages reached a durability level.
     Answered {
-        /// Which.
+        /// The message's ticket.
         ticket: u64,
         /// Its id.
         mid: Mid,
-        /// Its place, if the answer says it.
+        /// Its timeline position, if the answer includes it.
         key: Option<Key>,
-        /// How safe it is.
+        /// Its durability level.
         level: Level,
-        /// Who says so.
+        /// The answering server.
         server: Server,
     },
-    /// A message of it definitely did not happen.
+    /// One of its messages was definitely not posted.
     Refused {
-        /// Which.
+        /// The message's ticket.
         ticket: u64,
         /// The reason given.
         why: String,
     },
-    /// It is not known whether a message of it was taken.
+    /// It is unknown whether one of its messages was accepted.
     Doubted {
-        /// Which.
+        /// The message's ticket.
         ticket: u64,
         /// The reason given.
         why: String,
     },
-    /// It was shown a message.
+    /// It received a message.
     Saw {
-        /// Where.
+        /// The room.
         room: RoomId,
-        /// What.
+        /// The message.
         line: Shown,
         /// Whether it was marked as late.
         late: bool,
     },
     /// It read a page of a timeline.
     Read {
-        /// Of which room.
+        /// The room.
         room: RoomId,
-        /// When it asked.
+        /// When it sent the request.
         asked: Time,
-        /// Only what stands below this.
+        /// The page's exclusive upper bound.
         before: Option<Key>,
         /// Oldest first.
         lines: Vec<Shown>,
         /// Whether older ones may exist.
         more: bool,
-        /// Whether the server said that no server had more some seconds ago.
+        /// Whether the server claimed that no server had more a few seconds earlier.
         complete: bool,
     },
-    /// It asks that something be set.
+    /// It requested a change of a value.
     Sets {
-        /// What.
+        /// The value to change.
         subject: Subject,
-        /// To what: no other ask is for the same.
+        /// The new value, which is unique among all requests.
         value: String,
     },
-    /// It learnt that something was set.
+    /// It learned that a value was changed.
     Changed {
-        /// What.
+        /// The changed value.
         subject: Subject,
-        /// To what.
+        /// The new value.
         value: String,
-        /// The change's place.
+        /// The change's timeline position.
         key: Key,
     },
-    /// It learnt that somebody joined a room.
+    /// It learned that a user joined a room.
     Joined {
-        /// Which room.
+        /// The room.
         room: RoomId,
-        /// Who.
+        /// The user.
         account: AccountId,
-        /// The join's place.
+        /// The join's timeline position.
         key: Key,
     },
-    /// It learnt that somebody was put out of a room.
+    /// It learned that a user was kicked from a room.
     Kicked {
-        /// Which room.
+        /// The room.
         room: RoomId,
-        /// Who.
+        /// The kicked user.
         account: AccountId,
-        /// The kick's place.
+        /// The kick's timeline position.
         key: Key,
     },
     /// It ended, or was killed, before the run did.
     Ended,
 }
 
-/// A message as a client is shown it.
+/// A message as a client receives it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Shown {
-    /// Who said it.
+    /// Its author.
     pub account: AccountId,
-    /// Under which id.
+    /// Its ID.
     pub mid: Mid,
-    /// Its place.
+    /// Its timeline position.
     pub key: Key,
-    /// A hash of all that is shown of it.
+    /// A hash of its visible content.
     pub body: u64,
 }
 
 impl Shown {
-    /// Which message it is.
+    /// The message's identity.
     pub const fn identity(&self, room: RoomId) -> Identity {
         Identity { room, account: self.account, mid: self.mid }
     }
 }
 
-/// A promise.
+/// A consistency guarantee, named after its violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Rule {
-    /// What was acknowledged is in the final timeline of every server, as that very event or an
-    /// earlier one: its sender's repetition must not be what saved it. (Said as `stored` by a server
-    /// that lost its disk afterwards, it may be gone.)
+    /// An acknowledged message is in every server's final timeline, as that same event or an
+    /// earlier one. A resend must not be what saved it. It may be gone if it was only `stored` by a
+    /// server that later lost its disk.
     Lost,
-    /// No message is shown twice to a session, or stands twice in a timeline.
+    /// No message is delivered twice to a session or appears twice in a timeline.
     Duplicated,
-    /// What a session was shown is in the final timelines. (Shown only by servers that lost their
-    /// disks afterwards, it may be gone.)
+    /// Everything that a session received is in the final timelines. It may be gone if only servers
+    /// that later lost their disks delivered it.
     DirtyRead,
-    /// Timelines rise by key, and the final order extends the order in which sessions saw keys: a
-    /// message moves only to the smaller key of another event of the same id.
+    /// Timelines ascend by key, and the final order extends the order in which sessions saw keys. A
+    /// message can only move to the smaller key of another event with the same ID.
     Reordered,
-    /// A page has what the session had been told is acknowledged, unless the attach said `stale`.
+    /// A page includes the session's acknowledged messages, unless the attach reported `stale`.
     ReadYourWrites,
-    /// A page has what the session had seen before, unless the attach said `stale`.
+    /// A page includes what the session had seen before, unless the attach reported `stale`.
     MonotonicReads,
-    /// A page that is called complete has everything that any session had been told is acknowledged
-    /// some seconds before it was asked for.
+    /// A page that claims to be complete includes everything that was acknowledged to any session a
+    /// few seconds before the request.
     Incomplete,
-    /// A line that is more than a second older than the newest its session was shown in that room is
+    /// A message more than a second older than the newest that its session received in that room is
     /// marked as late.
     Unmarked,
-    /// What a session says stands below what it had seen or been answered in that room.
+    /// A session's message is ordered after everything that it had seen or had acknowledged in that
+    /// room.
     WritesFollowReads,
-    /// `replicated` is never said, of what was said in a minority, before the heal.
+    /// A message sent on the minority side of a partition is never reported as `replicated` before
+    /// the partition heals.
     MinorityReplicated,
-    /// The final timelines of a room are the same on all servers, and have what was shown.
+    /// A room's final timelines are the same on all servers and match what was delivered.
     Diverged,
-    /// Somebody put out of a room says and hears nothing there that must have come after the kick:
-    /// what follows it in the same server's log, or is shown after he was told, or was shown the
-    /// kick himself.
+    /// A kicked user neither posts nor receives anything in the room that must have come after the
+    /// kick: anything later in the same server's log, or delivered after they were told of the kick
+    /// or received it.
     KickedHeard,
-    /// A message to one person is shown to nobody but the two.
+    /// A direct message is delivered only to its two users.
     Overheard,
-    /// A topic or a name is in the end what the last change made it that anybody was told of, and a
-    /// room has the same members on all servers.
+    /// A topic or name ends with the value of the last change that anyone was told of, and a room
+    /// has the same members on all servers.
     Shared,
-    /// A session that had a room open from before its first message until the end was shown it all.
+    /// A session that had a room open from before its first message until the end received every
+    /// message.
     Missed,
-    /// The final timelines have nothing that no session said.
+    /// The final timelines contain nothing that no session sent.
     Invented,
-    /// Every room that was spoken in was read from every server in the end; else nothing is proven.
+    /// Every room with messages was read from every server at the end. Otherwise nothing is proven.
     Unread,
 }
 
 impl Rule {
-    /// All of them.
+    /// All rules.
     pub const ALL: [Self; 17] = [
         Self::Lost,
         Self::Duplicated,
@@ -379,14 +382,14 @@ impl fmt::Display for Rule {
     }
 }
 
-/// A promise that was broken.
+/// A violated guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// Which promise.
+    /// The violated rule.
     pub rule: Rule,
-    /// When it showed, since the run began.
+    /// When it was observed, since the run started.
     pub at: Time,
-    /// What was seen, for a person.
+    /// A description of what was observed.
     pub what: String,
 }
 

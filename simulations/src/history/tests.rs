@@ -1,4 +1,5 @@
-//! One hand-made bad history for each rule: a good one with operations put in that break it.
+//! One hand-built bad history for each rule: a good history with inserted operations that violate
+//! it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,7 +21,7 @@ fn key_of(hlc: u64, origin: u128) -> Key {
     Key { hlc: Hlc::from_bits(hlc), origin: Origin::new(origin), seq: hlc }
 }
 
-/// The n-th message, of Ann if n is odd and of Bob if it is even; its place is n.
+/// The `n`th message, by Ann if `n` is odd and by Bob if it is even. Its position follows `n`.
 fn line(n: u64) -> Shown {
     line_at(n, key_of(n * 10, 1))
 }
@@ -48,7 +49,7 @@ fn answered(session: usize, n: u64, level: Level) -> What {
     did(session, Did::Answered { ticket: n, mid, key, level, server: session })
 }
 
-/// The room is opened when the server's clock says that.
+/// Opens the room at this time on the server's clock.
 fn opened(session: usize, clock: u64) -> What {
     did(session, Did::Opened { room: ROOM, since: Hlc::from_bits(clock) })
 }
@@ -57,13 +58,13 @@ fn saw(session: usize, line: Shown) -> What {
     did(session, Did::Saw { room: ROOM, line, late: false })
 }
 
-/// A page asked for at that moment; there are older lines.
+/// A page requested at this time, with older messages remaining.
 fn read(session: usize, asked: u64, lines: &[Shown]) -> What {
     let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
     did(session, Did::Read { room: ROOM, asked, before: None, lines, more: true, complete: false })
 }
 
-/// The same, called complete.
+/// The same, claiming to be complete.
 fn complete(session: usize, asked: u64, lines: &[Shown]) -> What {
     let (asked, lines) = (Time::from_micros(asked), lines.to_vec());
     let (before, more) = (None, true);
@@ -74,7 +75,7 @@ fn all_read(lines: &[Shown]) -> Vec<What> {
     (0..3).map(|server| What::Final(server, ROOM, lines.to_vec())).collect()
 }
 
-/// Ann at s1, Bob at s2 and Eve at s3 talk; the operation with index n is at n · 1000 µs.
+/// Ann at s1, Bob at s2 and Eve at s3 chat. The operation with index n is at n · 1000 µs.
 fn good() -> Vec<What> {
     let mut ops = vec![
         attached(ANN, 0),
@@ -118,8 +119,8 @@ fn history(ops: Vec<What>) -> History {
     }
 }
 
-/// The good history with operations put in before the one with that index. What is put in takes
-/// no time, so that everything else happens when it did.
+/// The good history with operations inserted before this index. They take no time, so all other
+/// times stay the same.
 fn with(index: usize, put_in: Vec<What>) -> History {
     let mut history = history(good());
     let at = history.ops.get(index).map_or(Time::from_micros(99_000), |op| op.at);
@@ -128,7 +129,7 @@ fn with(index: usize, put_in: Vec<What>) -> History {
     history
 }
 
-/// Exactly these operations break that rule, and they break no other.
+/// Asserts that exactly these operations violate this rule, and no other.
 #[track_caller]
 fn breaks(rule: Rule, words: &str, index: usize, put_in: Vec<What>) {
     assert_eq!(check(&history(good())), [], "without them all is well");
@@ -148,13 +149,13 @@ fn keeps_all(index: usize, put_in: Vec<What>) {
 const END: usize = 25;
 
 #[test]
-fn a_good_history_breaks_nothing() {
+fn good_history_has_no_violations() {
     assert_eq!(good().len(), END);
     assert_eq!(check(&history(good())), []);
 }
 
 #[test]
-fn what_a_room_does_not_keep_is_not_missed() {
+fn expired_messages_are_not_missed() {
     let mut history = with(END, all_read(&[line(3)]));
     assert!(!check(&history).is_empty(), "two messages are gone");
     let floor = |ms| [(ROOM, ms)].into();
@@ -173,7 +174,7 @@ fn an_acknowledged_message_that_a_server_does_not_have_is_lost() {
 }
 
 #[test]
-fn what_was_only_stored_may_go_with_the_disk_and_nothing_else_may() {
+fn only_stored_messages_may_be_lost_with_their_disk() {
     let lost = |level, server| vec![sent(EVE, 9), answered(EVE, 9, level), What::DiskLost(server)];
     keeps_all(15, lost(Level::Stored, EVE));
     breaks(Rule::Lost, "stored", 15, lost(Level::Stored, ANN));
@@ -181,7 +182,7 @@ fn what_was_only_stored_may_go_with_the_disk_and_nothing_else_may() {
     let mut before = lost(Level::Stored, EVE);
     before.rotate_right(1);
     breaks(Rule::Lost, "stored", 15, before);
-    // The answer was under way, or is one of the new disk.
+    // The answer was either in flight or came from the new disk.
     let mut during = lost(Level::Stored, EVE);
     during.swap(1, 2);
     keeps_all(15, during.clone());
@@ -190,8 +191,8 @@ fn what_was_only_stored_may_go_with_the_disk_and_nothing_else_may() {
 }
 
 #[test]
-fn an_acknowledged_event_that_only_its_senders_repetition_replaced_is_lost() {
-    // Acknowledged at a place above where the message is in the end.
+fn acknowledged_event_replaced_by_resend_is_lost() {
+    // Acknowledged with a key below the message's final position.
     let below = |level| {
         let (mid, key) = (line(3).mid, Some(key_of(25, 3)));
         did(ANN, Did::Answered { ticket: 3, mid, key, level, server: 0 })
@@ -204,7 +205,7 @@ fn an_acknowledged_event_that_only_its_senders_repetition_replaced_is_lost() {
 }
 
 #[test]
-fn a_message_shown_twice_to_a_session_is_duplicated() {
+fn message_delivered_twice_is_duplicated() {
     breaks(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, line(1))]);
     let alias = line_at(1, key_of(11, 2));
     breaks(Rule::Duplicated, "ann was shown", 21, vec![saw(ANN, alias)]);
@@ -219,14 +220,14 @@ fn a_message_twice_on_a_page_or_in_a_timeline_is_duplicated() {
 }
 
 #[test]
-fn a_line_that_was_shown_and_is_not_there_is_a_dirty_read() {
+fn delivered_message_missing_at_end_is_dirty_read() {
     breaks(Rule::DirtyRead, "eve was shown", 21, vec![saw(EVE, line(8))]);
     breaks(Rule::DirtyRead, "by s3", 21, vec![read(EVE, 0, &[line(8)])]);
     keeps_all(21, vec![saw(EVE, line(8)), What::DiskLost(2)]);
 }
 
 #[test]
-fn a_line_that_moves_down_the_timeline_is_out_of_order() {
+fn message_moving_later_is_reordered() {
     let earlier = line_at(3, key_of(5, 2));
     breaks(Rule::Reordered, "eve saw", 21, vec![saw(EVE, earlier)]);
     let same_log = line_at(3, key_of(35, 1));
@@ -234,7 +235,7 @@ fn a_line_that_moves_down_the_timeline_is_out_of_order() {
 }
 
 #[test]
-fn a_line_of_a_lost_disk_stands_where_its_sender_repeated_it() {
+fn message_from_lost_disk_may_move_to_its_resend() {
     let earlier = || saw(EVE, line_at(3, key_of(5, 2)));
     keeps_all(21, vec![earlier(), What::DiskLost(2)]);
     keeps_all(21, vec![What::DiskLost(2), earlier()]); // it was under way
@@ -242,12 +243,12 @@ fn a_line_of_a_lost_disk_stands_where_its_sender_repeated_it() {
 }
 
 #[test]
-fn a_line_may_move_up_to_another_event_of_its_id() {
+fn message_may_move_earlier_to_same_id() {
     keeps_all(21, vec![saw(EVE, line_at(3, key_of(35, 2)))]);
 }
 
 #[test]
-fn two_lines_in_one_place_are_out_of_order() {
+fn two_messages_with_one_key_are_reordered() {
     let squeezed = line_at(2, line(3).key);
     let both = vec![saw(EVE, line(3)), saw(EVE, Shown { key: line(3).key, ..squeezed })];
     let found = check(&with(21, both));
@@ -256,15 +257,15 @@ fn two_lines_in_one_place_are_out_of_order() {
 }
 
 #[test]
-fn a_final_timeline_that_does_not_rise_is_out_of_order() {
+fn unsorted_final_timeline_is_reordered() {
     let swapped = all_read(&[line(2), line(1), line(3)]);
     breaks(Rule::Reordered, "does not rise", END, swapped);
 }
 
 #[test]
-fn a_page_without_what_was_answered_before_does_not_read_its_writes() {
+fn page_missing_own_write_violates_read_your_writes() {
     breaks(Rule::ReadYourWrites, "bob asked", 12, vec![read(BOB, 11_500, &[line(1)])]);
-    // Asked before the answer, or of a part of the timeline that ends before.
+    // The page was requested before the answer, or covers an earlier part of the timeline.
     keeps_all(12, vec![read(BOB, 10_500, &[line(1)])]);
     let (asked, before) = (Time::from_micros(11_500), Some(line(2).key));
     let lines = vec![line(1)];
@@ -273,27 +274,28 @@ fn a_page_without_what_was_answered_before_does_not_read_its_writes() {
 }
 
 #[test]
-fn a_page_without_what_was_seen_before_is_no_monotonic_read() {
+fn page_missing_seen_message_violates_monotonic_reads() {
     breaks(Rule::MonotonicReads, "ann asked", 16, vec![read(ANN, 16_000, &[line(1)])]);
     keeps_all(16, vec![read(ANN, 13_500, &[line(1)])]);
 }
 
 #[test]
-fn a_page_that_is_called_complete_has_what_others_were_answered_before() {
+fn complete_page_must_include_acknowledged_messages() {
     let (late, asked) = (END, 3_022_000);
-    // Eve knows of nothing; the last message is answered at 18.
+    // Eve knows nothing. The last message is acknowledged at 18.
     breaks(Rule::Incomplete, "eve asked", late, vec![complete(EVE, asked, &[line(1), line(2)])]);
     keeps_all(late, vec![read(EVE, asked, &[line(1), line(2)])]);
     keeps_all(late, vec![complete(EVE, 3_017_000, &[line(1), line(2)])]);
     keeps_all(late, vec![complete(EVE, asked, &[line(1), line(2), line(3)])]);
-    // There was more than the page had room for.
+    // The page was too small for all messages.
     keeps_all(late, vec![complete(EVE, asked, &[line(2), line(3)])]);
     breaks(Rule::Incomplete, "eve asked", late, vec![complete(EVE, asked, &[line(1), line(3)])]);
 }
 
 #[test]
-fn a_line_shown_below_a_newer_one_without_a_mark_is_not_marked_late() {
-    // Before Bob is shown the third message, of millisecond 0, he is shown one of this millisecond.
+fn late_message_must_be_marked() {
+    // Before Bob receives the third message, from millisecond 0, Bob receives one from this
+    // millisecond.
     let found = |ms: u64, late: bool| {
         let newer = line_at(5, key_of(ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
@@ -314,7 +316,7 @@ fn a_line_shown_below_a_newer_one_without_a_mark_is_not_marked_late() {
 }
 
 #[test]
-fn a_server_that_said_stale_may_lack_what_it_named() {
+fn stale_server_may_lack_reported_logs() {
     let account = AccountId::new(100);
     let moved = |origin| {
         let stale = [Origin::new(origin)].into();
@@ -325,7 +327,7 @@ fn a_server_that_said_stale_may_lack_what_it_named() {
 }
 
 #[test]
-fn a_message_above_what_its_writer_had_seen_does_not_follow_its_reads() {
+fn message_before_seen_one_violates_writes_follow_reads() {
     let reads = |lines: &[Shown]| vec![read(ANN, 16_500, lines)];
     let fourth = Shown { account: AccountId::new(102), ..line(4) };
     let below = eve_said_and_then(Level::Stored, vec![], reads(&[line(1), line(2)]));
@@ -338,7 +340,7 @@ fn a_message_above_what_its_writer_had_seen_does_not_follow_its_reads() {
 }
 
 #[test]
-fn what_the_attach_called_stale_need_not_be_followed() {
+fn stale_logs_are_exempt_from_writes_follow_reads() {
     let fourth = Shown { account: AccountId::new(102), ..line(4) };
     let moves = |lacks: u128| {
         let stale = BTreeSet::from([Origin::new(lacks)]);
@@ -350,12 +352,13 @@ fn what_the_attach_called_stale_need_not_be_followed() {
     assert_eq!(moves(2).len(), 1, "another log is");
 }
 
-/// The good history, in which Eve says a fourth message during the cut, with more put in before it.
+/// The good history in which Eve sends a fourth message during the partition, with more operations
+/// inserted before it.
 fn eve_said(level: Level, put_in: Vec<What>) -> History {
     eve_said_and_then(level, put_in, vec![])
 }
 
-/// The same, with more put in after it.
+/// The same, with more operations inserted after it.
 fn eve_said_and_then(level: Level, before: Vec<What>, after: Vec<What>) -> History {
     let fourth = Shown { account: AccountId::new(102), ..line(4) };
     let mut said = before;
@@ -369,9 +372,9 @@ fn eve_said_and_then(level: Level, before: Vec<What>, after: Vec<What>) -> Histo
 }
 
 #[test]
-fn replicated_is_not_said_in_a_minority() {
+fn minority_must_not_report_replicated() {
     assert_eq!(check(&eve_said(Level::Stored, vec![])), []);
-    // Her message, and the event with which she is answered, have a stamp of that millisecond.
+    // Eve's message, and the event in its answer, have a timestamp of this millisecond.
     let made_at = |ms: u64, before: Vec<What>| {
         let mut history = eve_said(Level::Replicated, before);
         for op in &mut history.ops {
@@ -386,7 +389,7 @@ fn replicated_is_not_said_in_a_minority() {
     assert_eq!(found[0].rule, Rule::MinorityReplicated);
     assert!(found[0].what.contains("by s3"), "{}", found[0]);
     assert_eq!(made_at(99, vec![What::Healed]), [], "the heal came first");
-    // She says again what was replicated before the cut.
+    // Eve resends a message that was replicated before the partition.
     assert_eq!(check(&eve_said(Level::Replicated, vec![])), []);
 }
 
@@ -398,20 +401,20 @@ fn timelines_that_are_not_the_same_on_all_servers_diverge() {
 }
 
 #[test]
-fn a_line_shown_with_another_content_diverges() {
+fn delivered_content_must_match_final_content() {
     let other = Shown { body: 99, ..line(2) };
     breaks(Rule::Diverged, "another content", 21, vec![saw(EVE, other)]);
 }
 
 #[test]
-fn who_was_told_that_he_is_out_is_shown_nothing_more() {
+fn nothing_is_delivered_after_room_closed() {
     let out = vec![did(EVE, Did::Closed(ROOM)), saw(EVE, line(3))];
     breaks(Rule::KickedHeard, "eve was shown", 21, out);
     let back = vec![did(EVE, Did::Closed(ROOM)), opened(EVE, 0), saw(EVE, line(3))];
     keeps_all(21, back);
 }
 
-/// Ann learns of a kick, whose place is `at` in that origin's log.
+/// Ann learns of a kick with timestamp `at` in this origin's log.
 fn kick(account: u128, at: u64, origin: u128) -> What {
     let (account, key) = (AccountId::new(account), key_of(at, origin));
     did(ANN, Did::Kicked { room: ROOM, account, key })
@@ -423,12 +426,12 @@ fn join(account: u128, at: u64) -> What {
 }
 
 #[test]
-fn who_was_kicked_hears_nothing_that_follows_in_the_same_log() {
+fn kicked_user_receives_nothing_later_in_same_log() {
     let hears = || saw(EVE, line(3));
     keeps_all(21, vec![hears()]);
     breaks(Rule::KickedHeard, "eve was shown", 21, vec![kick(102, 25, 1), hears()]);
     breaks(Rule::KickedHeard, "eve was shown", 21, vec![join(102, 24), kick(102, 25, 1), hears()]);
-    // Another server's log, or one of which there were two, or back in.
+    // The kick is in another server's log or in a forked one, or the user has rejoined.
     keeps_all(21, vec![kick(102, 25, 2), hears()]);
     let mut cloned = with(21, vec![kick(102, 25, 1), hears()]);
     cloned.twice.insert(key_of(25, 1).origin);
@@ -437,7 +440,7 @@ fn who_was_kicked_hears_nothing_that_follows_in_the_same_log() {
 }
 
 #[test]
-fn who_was_kicked_says_nothing_that_follows_in_the_same_log() {
+fn kicked_user_posts_nothing_later_in_same_log() {
     let found = check(&eve_said(Level::Stored, vec![kick(102, 35, 1)]));
     assert_eq!(found.len(), 1, "{found:?}");
     assert_eq!(found[0].rule, Rule::KickedHeard);
@@ -449,15 +452,15 @@ fn who_was_kicked_says_nothing_that_follows_in_the_same_log() {
 }
 
 #[test]
-fn a_line_not_shown_to_who_had_the_room_open_from_the_beginning_is_missed() {
+fn undelivered_message_in_open_room_is_missed() {
     breaks(Rule::Missed, "eve had lobby open", 4, vec![opened(EVE, 0)]);
-    // Opened later, or not there to the end.
+    // The room was opened later, or the session ended early.
     keeps_all(6, vec![opened(EVE, 0)]);
     keeps_all(4, vec![opened(EVE, 0), did(EVE, Did::Ended)]);
 }
 
 #[test]
-fn a_message_that_nobody_said_is_invented() {
+fn message_nobody_sent_is_invented() {
     let nobodys = Shown { account: AccountId::new(109), ..line(4) };
     let found = all_read(&[line(1), line(2), line(3), nobodys]);
     let seen = vec![saw(ANN, nobodys), saw(BOB, nobodys)];
@@ -466,7 +469,7 @@ fn a_message_that_nobody_said_is_invented() {
 }
 
 #[test]
-fn a_message_without_an_answer_may_be_there_and_a_refused_one_may_not() {
+fn unanswered_message_may_exist_but_refused_may_not() {
     let fourth = Shown { account: AccountId::new(102), ..line(4) };
     let there = |mut before: Vec<What>| {
         before.extend([saw(ANN, fourth), saw(BOB, fourth)]);
@@ -495,7 +498,7 @@ fn every_rule_is_tested_here_by_name() {
 }
 
 #[test]
-fn figures_count_what_happened() {
+fn stats_count_operations() {
     let found = figures(&eve_said(Level::Stored, vec![]));
     assert_eq!((found.sent, found.replicated, found.stored_only), (4, 3, 1));
     assert_eq!((found.refused, found.unknown, found.pages), (0, 0, 2));
@@ -506,12 +509,12 @@ fn figures_count_what_happened() {
 }
 
 #[test]
-fn figures_tell_the_longest_wait_and_the_longest_silence() {
+fn stats_report_longest_wait_and_silence() {
     let found = figures(&history(good()));
     let ms = Duration::from_millis;
     assert_eq!(found.answered.max, ms(1));
     assert_eq!(found.until_replicated, Quantiles { count: 3, p50: ms(1), p99: ms(4), max: ms(4) });
-    // Bob hears nothing from 13 to 21, and the last message is said at 17.
+    // Bob receives nothing from 13 to 21, and the last message is sent at 17.
     assert_eq!(found.stalls[&BOB].silence, ms(8));
     assert_eq!(found.stalls[&BOB].answer, ms(1));
     let waits = figures(&with(15, vec![sent(EVE, 9)]));
@@ -519,7 +522,7 @@ fn figures_tell_the_longest_wait_and_the_longest_silence() {
 }
 
 #[test]
-fn a_history_is_written_a_line_for_each_operation() {
+fn history_prints_one_line_per_operation() {
     let text = history(good()).to_string();
     assert!(text.contains("0.005000 s ann: sends 1 to lobby\n"), "{text}");
     assert!(text.contains("0.016000 s cut: s1 s2 | s3\n"), "{text}");

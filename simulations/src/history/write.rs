@@ -1,4 +1,4 @@
-//! A history as text, a line for each operation, for people who look into a failed run.
+//! Formats a history as text, one line per operation, for debugging a failed run.
 
 use std::fmt;
 
@@ -7,13 +7,13 @@ use chatty_core::time::Time;
 
 use super::{Did, History, Op, Shown, State, Subject, What};
 
-/// Seconds since the run began.
+/// Formats a time as seconds since the run started.
 pub(super) fn seconds(at: Time) -> String {
     let micros = at.as_micros();
     format!("{}.{:06} s", micros / 1_000_000, micros % 1_000_000)
 }
 
-/// What a session did or heard, as words.
+/// Displays a session's operation.
 struct Words<'a>(&'a History, &'a Did);
 
 impl fmt::Display for Words<'_> {
@@ -41,7 +41,7 @@ impl History {
         self.rooms.get(&room).cloned().unwrap_or_else(|| room.to_string())
     }
 
-    /// What may be set, in words.
+    /// Describes a value that can be set.
     pub(super) fn subject(&self, subject: Subject) -> String {
         match subject {
             Subject::Topic(room) => format!("the topic of {}", self.room_name(room)),
@@ -49,7 +49,7 @@ impl History {
         }
     }
 
-    /// What a session did or heard, in words.
+    /// Describes a session's operation.
     pub fn words(&self, did: &Did) -> String {
         Words(self, did).to_string().trim_end().to_string()
     }

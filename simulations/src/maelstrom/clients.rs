@@ -1,9 +1,10 @@
-//! What Maelstrom's clients do in its broadcast workload, and what their answers show.
+//! The clients of Maelstrom's broadcast workload, and the analysis of their answers.
 //!
-//! One client for each node; each operation is a `broadcast` of the next number or a `read`, evenly; the
-//! time between two is drawn evenly up to twice the mean. As in Jepsen's `set-full` checker, a value is
-//! *known* from its acknowledgement, or the end of the first read that has it, on; it is *lost* if the
-//! final reads lack it; and it is *stable* when no read that began later lacks it.
+//! There is one client per node. Each operation is a `broadcast` of the next number or a `read`,
+//! with equal probability. The time between operations is uniform up to twice the mean. As in
+//! Jepsen's `set-full` checker, a value is *known* from its acknowledgement or the end of the first
+//! read that contains it, *lost* if the final reads lack it, and *stable* when no later read lacks
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,7 +18,7 @@ use super::message::Message;
 /// How long a client waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// What a client asked.
+/// The kind of a client's request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Asked {
     Init,
@@ -27,14 +28,14 @@ enum Asked {
     FinalRead,
 }
 
-/// A value that was sent.
+/// What was observed about a broadcast value.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Fate {
-    /// When a client first knew that it is there.
+    /// When a client first knew of it.
     pub known: Option<Time>,
-    /// When the last read without it began.
+    /// When the last read without it started.
     pub absent: Option<Time>,
-    /// In how many of the final reads it is.
+    /// How many of the final reads contain it.
     pub finals: usize,
 }
 
@@ -42,22 +43,22 @@ pub struct Fate {
 pub struct Clients {
     nodes: Vec<String>,
     rng: Rng,
-    /// Time between two operations, on average.
+    /// The mean time between operations.
     every: Duration,
     last_id: u64,
     next_value: u64,
-    /// Questions without an answer, by number: of which node, and since when.
+    /// Unanswered requests by ID, with their node and start time.
     open: BTreeMap<u64, (Asked, usize, Time)>,
     fates: BTreeMap<u64, Fate>,
     broadcasts: u64,
     reads: u64,
     timed_out: u64,
-    /// Everything that is wrong with the answers.
+    /// The problems found in the answers.
     wrong: Vec<String>,
 }
 
 impl Clients {
-    /// Clients of these nodes, `rate` operations a second in all.
+    /// Creates the clients of these nodes, with `rate` operations per second in total.
     pub fn new(nodes: Vec<String>, rate: u32, rng: Rng) -> Self {
         Self {
             nodes,
@@ -80,7 +81,7 @@ impl Clients {
             Asked::Init => json!({
                 "type": "init", "node_id": self.nodes[to], "node_ids": self.nodes,
             }),
-            // Maelstrom offers a grid. A line will do for a node that does not use it.
+            // Maelstrom offers a grid. A line is enough for a node that ignores the topology.
             Asked::Topology => json!({"type": "topology", "topology": {
                 &self.nodes[to]: [self.nodes[(to + 1) % self.nodes.len()]],
             }}),
@@ -94,14 +95,15 @@ impl Clients {
         (to, Message { src, dest, body }.line())
     }
 
-    /// Tells every node who it is, and whom it might talk to.
+    /// Sends every node its identity and its topology.
     pub fn begin(&mut self, now: Time) -> Vec<(usize, String)> {
         let all = 0..self.nodes.len();
         let inits: Vec<_> = all.clone().map(|n| self.ask(now, n, Asked::Init)).collect();
         inits.into_iter().chain(all.map(|n| self.ask(now, n, Asked::Topology))).collect()
     }
 
-    /// The next operation, and how long until the one after it. None if every client waits.
+    /// Returns the next operation, or `None` if every client is busy, and the delay until the one
+    /// after it.
     pub fn operate(&mut self, now: Time) -> (Option<(usize, String)>, Duration) {
         let micros = u64::try_from(self.every.as_micros()).unwrap_or(u64::MAX);
         let pause = Duration::from_micros(self.rng.below(2 * micros + 1));
@@ -123,13 +125,13 @@ impl Clients {
         (Some(self.ask(now, to, asked)), pause)
     }
 
-    /// The reads that decide.
+    /// Sends the final reads.
     pub fn end(&mut self, now: Time) -> Vec<(usize, String)> {
         self.reads += self.nodes.len() as u64;
         (0..self.nodes.len()).map(|n| self.ask(now, n, Asked::FinalRead)).collect()
     }
 
-    /// An answer came.
+    /// Handles an answer.
     pub fn answer(&mut self, now: Time, message: &Message) {
         let open = message.answers().and_then(|id| self.open.remove(&id));
         let Some((asked, node, since)) = open else {
@@ -177,40 +179,40 @@ impl Clients {
         }
     }
 
-    /// Gives up on questions that have waited too long.
+    /// Times out requests that have waited too long.
     pub fn expire(&mut self, now: Time) {
         let before = self.open.len();
         self.open.retain(|_, (_, _, since)| now.since(*since) < PATIENCE);
         self.timed_out += (before - self.open.len()) as u64;
     }
 
-    /// Whether nothing is asked.
+    /// Whether no request is pending.
     pub fn is_idle(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Operations begun: (broadcasts, reads, final ones too).
+    /// The numbers of broadcasts and of reads started, including the final reads.
     pub const fn operations(&self) -> (u64, u64) {
         (self.broadcasts, self.reads)
     }
 
-    /// What became of every value.
+    /// The status of every value.
     pub const fn fates(&self) -> &BTreeMap<u64, Fate> {
         &self.fates
     }
 
-    /// Operations that nobody answered in time.
+    /// The number of operations that timed out.
     pub const fn timed_out(&self) -> u64 {
         self.timed_out
     }
 
-    /// Answers that make no sense.
+    /// Descriptions of the invalid answers.
     pub fn wrong(&self) -> &[String] {
         &self.wrong
     }
 }
 
-/// How long it took until a known value was stable, by the reads.
+/// How long a known value took to become stable, according to the reads.
 pub fn stable_after(fate: &Fate) -> Option<Duration> {
     let known = fate.known?;
     Some(fate.absent.map_or(Duration::ZERO, |absent| absent.since(known)))

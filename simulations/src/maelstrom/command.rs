@@ -102,7 +102,7 @@ impl Command {
         }
     }
 
-    /// Runs it and prints the result. Fails if a value was lost, or an answer made no sense.
+    /// Runs the workload and prints the result. Fails if a value was lost or an answer was invalid.
     pub fn run(&self) -> ExitCode {
         let scenario = self.scenario();
         let report = match &self.bin {

@@ -1,5 +1,5 @@
-//! A run of Maelstrom's broadcast workload: what happens when, and the loop that lets it happen to
-//! nodes of this process in virtual time.
+//! A run of Maelstrom's broadcast workload: its script, and the loop that runs it on in-process
+//! nodes in virtual time.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,31 +19,31 @@ const RECOVERY: Duration = Duration::from_secs(10);
 /// How long the final reads may take.
 const END_MAX: Duration = Duration::from_secs(6);
 
-/// What is run.
+/// The parameters of a run.
 #[derive(Clone, Debug)]
 pub struct Scenario {
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// Operations a second.
+    /// Operations per second.
     pub rate: u32,
-    /// How long operations go on.
+    /// How long operations are issued.
     pub length: Duration,
-    /// How long messages between nodes take.
+    /// The latency between nodes.
     pub latency: Latency,
-    /// How many of a million of them are lost.
+    /// The message loss, in parts per million.
     pub loss_ppm: u64,
-    /// The kinds of cuts that happen; empty: none.
+    /// The kinds of partition to inject. Empty for none.
     pub cuts: Vec<Cut>,
-    /// Mean time from the beginning of a cut to its end, and from there to the next one.
+    /// The mean duration of a partition, and the mean time between partitions.
     pub interval: Duration,
-    /// How the nodes are started.
+    /// The nodes' options.
     pub options: Options,
-    /// The seed of everything drawn.
+    /// The random seed.
     pub seed: u64,
 }
 
 impl Default for Scenario {
-    /// The published challenge: 25 nodes, 100 operations a second, 100 ms a hop.
+    /// The published challenge: 25 nodes, 100 operations per second, 100 ms per hop.
     fn default() -> Self {
         Self {
             nodes: 25,
@@ -59,20 +59,20 @@ impl Default for Scenario {
     }
 }
 
-/// How far a run is.
+/// The phase of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// Nodes are told who they are.
+    /// The nodes are initialized.
     Begin,
-    /// Operations and cuts.
+    /// Operations and partitions.
     Busy,
-    /// Everything is healed.
+    /// All partitions are healed.
     Recovery,
     /// The final reads.
     End,
 }
 
-/// What happens when in a run, whatever the nodes are.
+/// The script of a run, independent of how the nodes are executed.
 pub(super) struct Script {
     scenario: Scenario,
     names: Vec<String>,
@@ -119,12 +119,12 @@ impl Script {
         }
     }
 
-    /// Whether it is over.
+    /// Whether the run has finished.
     pub(super) fn is_over(&self, now: Time) -> bool {
         self.phase == Phase::End && (self.clients.is_idle() || self.phase_ends <= now)
     }
 
-    /// When something happens next, if no node says anything.
+    /// The time of the next event, unless a node produces output first.
     pub(super) fn next(&self) -> Time {
         let mut next = self.phase_ends;
         if self.phase == Phase::Busy {
@@ -136,7 +136,7 @@ impl Script {
         self.network.next_arrival().map_or(next, |arrival| next.min(arrival))
     }
 
-    /// What is due by now happens.
+    /// Performs everything that is due.
     pub(super) fn step(&mut self, now: Time) {
         self.clients.expire(now);
         match self.phase {
@@ -204,7 +204,7 @@ impl Script {
         }
     }
 
-    /// A node said something.
+    /// Handles a node's output.
     pub(super) fn said(&mut self, now: Time, node: usize, said: Said) {
         let text = match said {
             Said::Line(text) => text,
@@ -230,7 +230,7 @@ impl Script {
         }
     }
 
-    /// The result, as far as the clients saw it.
+    /// The result as the clients observed it.
     pub(super) fn report(&self) -> Report {
         let mut cuts = self.cuts.clone();
         for cut in &mut cuts {
@@ -247,7 +247,7 @@ impl Script {
     }
 }
 
-/// Runs nodes of this process in virtual time: the same scenario goes the same way every time.
+/// Runs in-process nodes in virtual time. The result is deterministic.
 pub fn run(scenario: &Scenario) -> Report {
     let at = |time: Time| Now { time, wall_ms: WALL_MS + time.as_micros() / 1000 };
     let mut now = Time::default();

@@ -1,6 +1,6 @@
-//! Maelstrom's messages: one JSON object a line, `{"src": …, "dest": …, "body": {"type": …}}`
-//! (`doc/protocol.md` of jepsen-io/maelstrom). Frames of ours travel between nodes in bodies of type
-//! `frames`, each as the kind's number and the encoded body in hexadecimal.
+//! Maelstrom's messages: one JSON object per line, `{"src": …, "dest": …, "body": {"type": …}}`
+//! (`doc/protocol.md` of jepsen-io/maelstrom). Our frames travel between nodes in bodies of type
+//! `frames`, each as its kind and encoded body in hexadecimal.
 
 use std::fmt;
 
@@ -9,28 +9,28 @@ use chatty_core::wire::Wire;
 use chatty_core::wire::frame::Frame;
 use serde_json::{Map, Value, json};
 
-/// Most bytes of a line: a batch of frames is a fraction of it.
+/// The maximum length of a line. A batch of frames is much smaller.
 pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// One line.
+/// One message.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Message {
-    /// Who says it.
+    /// The sender.
     pub src: String,
-    /// To whom.
+    /// The recipient.
     pub dest: String,
-    /// What, with its `type`.
+    /// The body, including its `type`.
     pub body: Map<String, Value>,
 }
 
-/// Why a line is no message. Nothing was done with it.
+/// Why a line is not a valid message. The line was ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Malformed {
-    /// Not JSON, and where that shows.
+    /// It is not a JSON object, for this reason.
     Json(String),
-    /// No object, or without a text `src` or `dest`, or without an object `body`.
+    /// This field is missing or has the wrong type.
     Field(&'static str),
-    /// A frame that cannot be read.
+    /// A frame cannot be decoded.
     Frame(String),
 }
 
@@ -46,24 +46,25 @@ impl fmt::Display for Malformed {
 
 impl std::error::Error for Malformed {}
 
-/// Maelstrom's error codes (`resources/errors.edn`). All of these are definite: it did not happen.
+/// Maelstrom's error codes (`resources/errors.edn`). All of these are definite: the operation did
+/// not happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Code {
-    /// No such request.
+    /// The request type is unknown.
     NotSupported = 10,
-    /// Not now.
+    /// The node is temporarily unavailable.
     Unavailable = 11,
-    /// The request is not as it should be.
+    /// The request is malformed.
     Malformed = 12,
-    /// The state forbids it.
+    /// The node's state doesn't allow the request.
     Precondition = 22,
 }
 
 impl Message {
-    /// Reads a line.
+    /// Parses a line.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Why it is invalid.
     pub fn parse(line: &str) -> Result<Self, Malformed> {
         let value: Value =
             serde_json::from_str(line).map_err(|error| Malformed::Json(error.to_string()))?;
@@ -81,7 +82,7 @@ impl Message {
         Ok(Self { src, dest, body })
     }
 
-    /// The line, without its end.
+    /// Serializes the message, without a line terminator.
     pub fn line(&self) -> String {
         json!({"src": self.src, "dest": self.dest, "body": self.body}).to_string()
     }
@@ -91,24 +92,23 @@ impl Message {
         self.text("type").unwrap_or_default()
     }
 
-    /// A text of the body.
+    /// A string field of the body.
     pub fn text(&self, name: &str) -> Option<&str> {
         self.body.get(name)?.as_str()
     }
 
-    /// The number that an answer must name, if one is wanted.
+    /// The ID that a reply must refer to, if a reply is wanted.
     pub fn id(&self) -> Option<u64> {
         self.body.get("msg_id")?.as_u64()
     }
 
-    /// The number of the request that this answers.
+    /// The ID of the request that this replies to.
     pub fn answers(&self) -> Option<u64> {
         self.body.get("in_reply_to")?.as_u64()
     }
 }
 
-/// The body that carries frames from node to node: all that a node has to say to another at one
-/// moment.
+/// Builds the body that carries one batch of frames from one node to another.
 pub fn carry(frames: &[impl AsRef<Frame>]) -> Map<String, Value> {
     let frames: Vec<Value> = frames
         .iter()
@@ -124,10 +124,10 @@ pub fn carry(frames: &[impl AsRef<Frame>]) -> Map<String, Value> {
     body
 }
 
-/// The frames in a body, all or none.
+/// Decodes all frames in a body.
 ///
 /// # Errors
-/// What is wrong with the first that cannot be read.
+/// The error of the first frame that cannot be decoded.
 pub fn carried(body: &Map<String, Value>) -> Result<Vec<Frame>, Malformed> {
     let Some(Value::Array(frames)) = body.get("frames") else {
         return Err(Malformed::Field("frames"));
@@ -150,7 +150,7 @@ mod tests {
     use std::sync::Arc;
 
     #[test]
-    fn frames_come_out_as_they_went_in() {
+    fn frames_round_trip() {
         let frames = [Frame::Digest(Digest { hash: 7 }), Frame::Prune(Logs { logs: vec![] })];
         let body = carry(&frames.clone().map(Arc::new));
         let message = Message { src: "n1".into(), dest: "n2".into(), body };
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_message_is_refused_with_the_reason() {
+    fn malformed_message_is_rejected_with_reason() {
         for (line, why) in [
             ("", "no JSON object"),
             ("[1]", "something else"),

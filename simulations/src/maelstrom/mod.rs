@@ -1,15 +1,16 @@
-//! The core's broadcast behind Maelstrom's protocol, and a driver that treats nodes as Maelstrom does.
+//! The core's broadcast behind Maelstrom's protocol, and a driver that treats nodes as Maelstrom
+//! does.
 //!
-//! - `message.rs`: the lines
-//! - `node.rs`: a node, between lines in and lines out
-//! - `network.rs`: what Maelstrom's network does to lines, and what it counts
-//! - `clients.rs`: what its clients ask, and what can be said of the answers
-//! - `drive.rs`: nodes of this process in virtual time
-//! - `processes.rs`: nodes that are processes, in real time
-//! - `report.rs`: figures
-//! - `command.rs`: all that from the command line
+//! - `message.rs`: the message format
+//! - `node.rs`: a node that turns input lines into output lines
+//! - `network.rs`: Maelstrom's latency, loss and partitions, and its counters
+//! - `clients.rs`: the clients' requests and the analysis of the answers
+//! - `workload.rs`: runs in-process nodes in virtual time
+//! - `processes.rs`: runs nodes as processes in real time
+//! - `report.rs`: the results
+//! - `command.rs`: the command line
 //!
-//! `docs/testing.md` says how to run Maelstrom's own workload, and has the figures.
+//! `docs/testing.md` explains how to run Maelstrom's own workload, and has the results.
 
 pub mod clients;
 pub mod command;

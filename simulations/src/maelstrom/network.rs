@@ -1,9 +1,9 @@
-//! Maelstrom's network: every line between nodes takes its time, some are lost, some run into a cut;
-//! nobody is told. Lines of and to clients take none and are never lost.
+//! A model of Maelstrom's network. Messages between nodes are delayed, and some are silently lost
+//! or blocked by a partition. Messages from and to clients are instant and never lost.
 //!
-//! As there (`src/maelstrom/net.clj`, `net/checker.clj` and Jepsen's `nemesis/combined.clj`): a message
-//! is counted when it is sent, also if it is lost; whether a cut is in its way is decided when it
-//! arrives; it is one between servers when neither end is a client.
+//! As in Maelstrom (`src/maelstrom/net.clj`, `net/checker.clj` and Jepsen's
+//! `nemesis/combined.clj`), a message is counted when it is sent, even if it is lost. Partitions
+//! are applied on arrival. A message is between servers if neither end is a client.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,12 +11,12 @@ use std::time::Duration;
 use chatty_core::rng::Rng;
 use chatty_core::time::Time;
 
-/// How long lines between nodes take.
+/// The distribution of the latency between nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Latency {
     /// Always this long.
     Constant(Duration),
-    /// Between nothing and twice as long, evenly.
+    /// Uniform between zero and twice this.
     Uniform(Duration),
     /// Exponentially distributed, with this mean.
     Exponential(Duration),
@@ -31,7 +31,7 @@ impl Latency {
         }
     }
 
-    /// On average.
+    /// The mean latency.
     pub const fn mean(self) -> Duration {
         match self {
             Self::Constant(mean) | Self::Uniform(mean) | Self::Exponential(mean) => mean,
@@ -39,30 +39,30 @@ impl Latency {
     }
 }
 
-/// A number from 0 to below 1.
+/// A random number in `[0, 1)`.
 fn unit(rng: &mut Rng) -> f64 {
     rng.below(1 << 53) as f64 / (1u64 << 53) as f64
 }
 
-/// Who hears whom during a cut (the names are Jepsen's).
+/// The shape of a partition, with Jepsen's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cut {
-    /// One node, and all others.
+    /// One node is separated from all others.
     One,
-    /// Less than a third, and all others.
+    /// Less than a third is separated from all others.
     MinorityThird,
     /// Two halves.
     Majority,
-    /// Everybody hears a majority, and no two hear the same one.
+    /// Every node reaches a majority, and no two reach the same one.
     MajoritiesRing,
 }
 
 impl Cut {
-    /// All of them.
+    /// All shapes.
     pub const ALL: [Self; 4] =
         [Self::One, Self::MinorityThird, Self::Majority, Self::MajoritiesRing];
 
-    /// Pairs of nodes (in both orders) that do not hear each other.
+    /// The pairs of nodes, in both orders, that cannot reach each other.
     pub fn pairs(self, nodes: usize, rng: &mut Rng) -> BTreeSet<(usize, usize)> {
         let mut order: Vec<usize> = (0..nodes).collect();
         for at in (1..nodes).rev() {
@@ -85,10 +85,10 @@ impl Cut {
     }
 }
 
-/// What a network has carried.
+/// A network's traffic counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Carried {
-    /// Messages sent between nodes, lost ones too.
+    /// Messages sent between nodes, including lost ones.
     pub servers: u64,
     /// Their bytes.
     pub bytes: u64,
@@ -98,12 +98,12 @@ pub struct Carried {
     pub lost: u64,
 }
 
-/// A line on its way to a node.
+/// A message in flight to a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// The number of the node that said it; `None`: a client.
+    /// The index of the sending node, or `None` for a client.
     pub from: Option<usize>,
-    /// The number of the node that it is for.
+    /// The index of the receiving node.
     pub to: usize,
     /// The text.
     pub text: String,
@@ -112,7 +112,7 @@ pub struct Line {
 /// The network.
 pub struct Network {
     latency: Latency,
-    /// How many of a million lines between nodes are lost.
+    /// The loss between nodes, in parts per million.
     loss_ppm: u64,
     cut: BTreeSet<(usize, usize)>,
     under_way: BTreeMap<(Time, u64), Line>,
@@ -122,7 +122,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// A whole network.
+    /// Creates a network without partitions.
     pub const fn new(latency: Latency, loss_ppm: u64, rng: Rng) -> Self {
         Self {
             latency,
@@ -135,7 +135,7 @@ impl Network {
         }
     }
 
-    /// Takes a line.
+    /// Sends a message.
     pub fn send(&mut self, now: Time, line: Line) {
         let between_nodes = line.from.is_some();
         if between_nodes {
@@ -153,12 +153,12 @@ impl Network {
         self.under_way.insert((now + delay, self.sent), line);
     }
 
-    /// A node answered a client.
+    /// Counts a node's answer to a client.
     pub const fn answered(&mut self) {
         self.carried.clients += 1;
     }
 
-    /// The next line that arrives by now.
+    /// Returns the next message that has arrived by now.
     pub fn arrive(&mut self, now: Time) -> Option<Line> {
         while let Some(first) = self.under_way.first_entry() {
             if first.key().0 > now {
@@ -173,17 +173,17 @@ impl Network {
         None
     }
 
-    /// When the next line arrives.
+    /// When the next message arrives.
     pub fn next_arrival(&self) -> Option<Time> {
         self.under_way.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// These no longer hear each other, and all others do.
+    /// Blocks exactly these pairs of nodes.
     pub fn cut(&mut self, pairs: BTreeSet<(usize, usize)>) {
         self.cut = pairs;
     }
 
-    /// What it has carried.
+    /// The traffic so far.
     pub const fn carried(&self) -> Carried {
         self.carried
     }
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_between_nodes_take_their_time_and_those_of_clients_none() {
+    fn only_messages_between_nodes_are_delayed() {
         let mut network = network(0);
         let start = Time::from_micros(0);
         network.send(start, line(Some(1), 0));
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_lost_is_counted_as_sent() {
+    fn lost_message_counts_as_sent() {
         let mut network = network(1_000_000);
         network.send(Time::from_micros(0), line(Some(1), 0));
         assert_eq!(network.next_arrival(), None);
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cut_is_in_the_way_of_what_arrives_while_it_lasts() {
+    fn partition_applies_on_arrival() {
         let mut network = network(0);
         let start = Time::from_micros(0);
         let due = start + Duration::from_millis(100);
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn cuts_go_both_ways_and_leave_whom_they_should() {
+    fn partitions_are_symmetric_with_expected_sizes() {
         for seed in 0..20 {
             for (cut, most_cut) in [
                 (Cut::One, 24),

@@ -1,14 +1,15 @@
-//! A Maelstrom node: the real [broadcast](chatty_core::node::broadcast) between lines in and lines out.
+//! A Maelstrom node: the real [broadcast](chatty_core::node::broadcast), with lines as input and
+//! output.
 //!
-//! [`Node::line`] for a line that came, [`Node::flush`] after those of one moment (it fires what is
-//! due, too), then [`Node::poll`] until it is empty, and again by [`Node::next_deadline`]. What a node
-//! has to say to another after one flush is one message.
+//! Call [`Node::handle_line`] for each input line, then [`Node::flush`], which also fires due
+//! timers, then [`Node::poll`] until it is empty. Flush again at [`Node::next_deadline`].
+//! Everything that one flush sends to a peer is one message.
 //!
-//! The members of the cluster are those that `init` names, all linked to each other: Maelstrom's
-//! network takes messages from any node to any other, loses them without a word, and reports no links.
-//! The topology that it offers is read and not followed. A client's broadcast is an event of the node's
-//! own log; it is acknowledged when the node's disk has it, and read from where it is on the disk. The
-//! disk is memory: a node that is killed is not started again with it, here as in Maelstrom.
+//! The cluster consists of the nodes that `init` names, fully connected. Maelstrom's network
+//! carries messages between any two nodes, drops them silently, and reports no link state. The
+//! offered topology is validated and ignored. A client's broadcast becomes an event in the node's
+//! own log. It is acknowledged and readable once it is on the node's disk. The disk is in memory,
+//! so a killed node is not restarted with it, as in Maelstrom.
 
 mod member;
 
@@ -29,17 +30,18 @@ use serde_json::{Map, Value, json};
 use super::message::{Code, Message, carried, carry};
 use member::Member;
 
-/// Most nodes of a cluster.
+/// The maximum number of nodes in a cluster.
 pub const NODES_MAX: usize = 1000;
-/// Most values that a node takes from clients; beyond that it says that its disk is full.
+/// The maximum number of values that a node accepts from clients. Beyond it, the node reports a
+/// full disk.
 pub const VALUES_MAX: u64 = 1_000_000;
 
-/// What a node may be told at its start.
+/// A node's startup options.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Options {
     /// How many nodes push each other node's values to this one.
     pub feeds: NonZeroU8,
-    /// How long a message travels, usually. Repair waits for what is probably under way.
+    /// The typical latency of a message. Repair waits for what is probably in flight.
     pub hop: Duration,
 }
 
@@ -50,15 +52,15 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Lone `Have`s wait for some company for 2 seconds: with 25 nodes and two broadcasts a second
-    /// from each, 2 % of them find none.
+    /// A `Have` waits up to 2 seconds for other frames to travel with. With 25 nodes and two
+    /// broadcasts per second from each, 2% of them are sent alone.
     fn timing(self) -> Timing {
         let ms = Duration::from_millis;
         let usual = Timing::default();
         Timing {
             have_tick: ms(2000),
             ack_tick: ms(2000), // clients are answered by this node's own disk
-            // News of an event overtake it by no more than a hop.
+            // An announcement overtakes its event by at most one hop.
             ihave_timeout: self.hop,
             gap_delay: self.hop,
             want_retry_min: self.hop * 3, // a round trip, and half of one for a slow day
@@ -71,12 +73,12 @@ impl Options {
     }
 }
 
-/// What a node says.
+/// A node's output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Said {
-    /// A message, as a line without its end: for standard output.
+    /// A message for standard output, without a line terminator.
     Line(String),
-    /// Something was wrong and nothing was done: for standard error.
+    /// A warning for standard error about something that was ignored.
     Complaint(String),
 }
 
@@ -89,12 +91,12 @@ pub struct Node {
 }
 
 impl Node {
-    /// A node that has to be told by `init` who it is. `seed` feeds its randomness.
+    /// Creates a node that waits for `init`. `seed` seeds its randomness.
     pub const fn new(options: Options, seed: u64) -> Self {
         Self { options, seed, member: None, out: VecDeque::new() }
     }
 
-    /// A line came.
+    /// Handles an input line.
     pub fn line(&mut self, now: Now, line: &str) {
         match Message::parse(line) {
             Ok(message) => self.message(now, &message),
@@ -115,7 +117,7 @@ impl Node {
             "broadcast" => self.broadcast(now, message).map(|()| None),
             "read" => self.read(),
             "error" => {
-                // Nothing that this node asks could end in an error.
+                // This node sends no request that could fail.
                 self.complain(format!("ignored an error: {}", message.line()));
                 return;
             }
@@ -164,7 +166,8 @@ impl Node {
         }
     }
 
-    /// A node may choose its own neighbours, and this one knows better ones than those of a grid.
+    /// Validates and ignores the topology. A node may choose its own neighbours, and ours are
+    /// better than a grid's.
     fn topology(&self, message: &Message) -> Result<(), (Code, String)> {
         self.member()?;
         match message.body.get("topology") {
@@ -216,7 +219,7 @@ impl Node {
         self.member.as_ref().ok_or_else(uninitialised)
     }
 
-    /// To be called after all that came at one moment: fires what is due, and says what there is to say.
+    /// Fires due timers and produces output. Call it after each batch of input.
     pub fn flush(&mut self, now: Now) {
         let Some(member) = &mut self.member else { return };
         if member.broadcast.next_deadline().is_some_and(|at| at <= now.time) {
@@ -250,7 +253,7 @@ impl Node {
                         self.out.push_back(Said::Complaint(format!("{severity:?}: {what}")));
                     }
                     Output::Damaged(what) => self.out.push_back(Said::Complaint(what)),
-                    // Nothing waits for the network, no link goes down, there are no sessions.
+                    // There are no send queues, link failures or sessions here.
                     Output::DropQueue(..)
                     | Output::Close(..)
                     | Output::Password(..)
@@ -274,27 +277,27 @@ impl Node {
         }
     }
 
-    /// When [`Self::flush`] has something to do though nothing came.
+    /// When [`Self::flush`] must be called even without input.
     pub fn next_deadline(&self) -> Option<Time> {
         self.member.as_ref()?.broadcast.next_deadline()
     }
 
-    /// The next thing it says.
+    /// Returns the next output.
     pub fn poll(&mut self) -> Option<Said> {
         self.out.pop_front()
     }
 
-    /// What a `read` is answered with now.
+    /// The values that a `read` would return now.
     pub fn values(&self) -> &[Value] {
         self.member.as_ref().map_or(&[], |member| &member.values)
     }
 
-    /// What its broadcast did so far.
+    /// The broadcast's counters.
     pub fn counts(&self) -> Counts {
         self.member.as_ref().map(|member| member.broadcast.counts()).unwrap_or_default()
     }
 
-    /// Panics if a rule of the broadcast is broken.
+    /// Panics if an invariant of the broadcast is violated.
     pub fn assert_invariants(&self) {
         if let Some(member) = &self.member {
             member.broadcast.assert_invariants();

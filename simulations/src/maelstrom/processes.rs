@@ -1,4 +1,4 @@
-//! The same with nodes that are processes, in real time, over pipes.
+//! Runs the workload on nodes that are separate processes, in real time, over pipes.
 
 use std::io::{BufRead, BufReader, Write};
 use std::path::Path;
@@ -12,10 +12,10 @@ use super::drive::{Scenario, Script};
 use super::node::Said;
 use super::report::Report;
 
-/// Most lines of nodes that wait to be looked at; with more, the nodes wait.
+/// The capacity of the queue of node output. When it is full, the nodes block.
 const LINES_MAX: usize = 65_536;
 
-/// Nodes that are processes; they end with this.
+/// The node processes. They are killed on drop.
 struct Processes {
     children: Vec<(Child, ChildStdin)>,
     said: Receiver<(usize, Said)>,
@@ -78,10 +78,10 @@ fn listen(
     });
 }
 
-/// Runs nodes that are processes of that program.
+/// Runs the workload with this program as the nodes.
 ///
 /// # Errors
-/// One could not be started, or ended before its time.
+/// A process could not be started or exited early.
 #[expect(clippy::disallowed_methods, reason = "processes live in real time")]
 pub fn run(scenario: &Scenario, program: &Path) -> std::io::Result<Report> {
     let began = Instant::now();

@@ -1,4 +1,4 @@
-//! What a run cost and how fast values were everywhere.
+//! The results of a run: its cost, and how fast values reached every node.
 
 use std::fmt;
 use std::time::Duration;
@@ -8,51 +8,51 @@ use chatty_core::time::Time;
 use super::clients::{Clients, stable_after};
 use super::network::{Carried, Cut};
 
-/// A cut: which, when it began, when it ended.
+/// A partition that has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Healed {
-    /// Who heard whom.
+    /// Its shape.
     pub cut: Cut,
-    /// From when.
+    /// When it started.
     pub began: Time,
-    /// Until when.
+    /// When it ended.
     pub healed: Time,
-    /// How long the network was whole after it.
+    /// How long the network stayed healthy afterwards.
     pub whole: Duration,
-    /// How long after the heal everything that was known before it was everywhere.
+    /// How long after the heal all previously known values were on every node.
     pub stable: Duration,
 }
 
-/// A run.
+/// The results of a run.
 #[derive(Clone, Debug)]
 pub struct Report {
-    /// Nodes.
+    /// The number of nodes.
     pub nodes: usize,
-    /// Broadcasts begun.
+    /// Broadcasts started.
     pub broadcasts: u64,
-    /// Reads begun, the final ones too.
+    /// Reads started, including the final ones.
     pub reads: u64,
-    /// What the network carried.
+    /// The network's traffic.
     pub carried: Carried,
-    /// Values that were acknowledged, or read, and that some node does not show in the end.
+    /// Values that were acknowledged or read, but are missing from some node at the end.
     pub lost: Vec<u64>,
-    /// Values that nobody ever knew of and that are nowhere in the end.
+    /// The number of values that were never observed and are nowhere at the end.
     pub unknown: usize,
-    /// For each value, how long after the acknowledgement every node showed it, ascending; empty if only reads can
-    /// tell.
+    /// For each value, the time from its acknowledgement until every node had it, ascending. Empty
+    /// if only reads can observe that.
     pub everywhere: Vec<Duration>,
-    /// The same by the reads of the workload, as Maelstrom tells it (`stable-latencies`).
+    /// The same latencies as measured by the workload's reads, like Maelstrom's `stable-latencies`.
     pub by_reads: Vec<Duration>,
-    /// The cuts.
+    /// The partitions.
     pub cuts: Vec<Healed>,
     /// Operations without an answer.
     pub timed_out: u64,
-    /// Answers that make no sense, and complaints of nodes.
+    /// Invalid answers and the nodes' warnings.
     pub wrong: Vec<String>,
 }
 
 impl Report {
-    /// What the clients saw.
+    /// Builds the report from the clients' observations.
     pub fn new(nodes: usize, clients: &Clients, carried: Carried, cuts: Vec<Healed>) -> Self {
         let (broadcasts, reads) = clients.operations();
         let fates = clients.fates();
@@ -76,23 +76,24 @@ impl Report {
         }
     }
 
-    /// Messages between nodes for each operation of the clients.
+    /// Messages between nodes per client operation.
     pub fn messages_per_op(&self) -> f64 {
         self.carried.servers as f64 / (self.broadcasts + self.reads).max(1) as f64
     }
 
-    /// How long the slowest of the fastest `percent` took; zero if there is none.
+    /// The given percentile of sorted durations, or zero if there are none.
     pub fn quantile(durations: &[Duration], percent: usize) -> Duration {
         let at = (durations.len() * percent).div_ceil(100).saturating_sub(1);
         durations.get(at).copied().unwrap_or_default()
     }
 
-    /// The longest that it took after a heal, among those after which the network stayed whole that long.
+    /// The longest recovery among the heals that were followed by at least `whole` without a
+    /// partition.
     pub fn slowest_heal(&self, whole: Duration) -> Option<Duration> {
         self.cuts.iter().filter(|cut| cut.whole >= whole).map(|cut| cut.stable).max()
     }
 
-    /// Whether nothing was lost and every answer made sense.
+    /// Whether nothing was lost and every answer was valid.
     pub fn is_right(&self) -> bool {
         self.lost.is_empty() && self.wrong.is_empty() && self.timed_out == 0
     }

@@ -1,11 +1,11 @@
-//! What can happen in a state.
+//! Enumerates the actions that are enabled in a state.
 
 use chatty_core::node::broadcast::Timer;
 
 use super::cluster::{Action, CLASSES, Cluster, Server};
 
 impl Cluster {
-    /// What can happen.
+    /// All enabled actions.
     pub(super) fn actions(&self, into: &mut Vec<Action>) {
         if self.broken.is_some() {
             return;
@@ -37,7 +37,7 @@ impl Cluster {
         }
     }
 
-    /// What happens by itself: neither faults nor people nor haste.
+    /// The actions that happen on their own, without faults, users or premature timers.
     pub(super) fn progress(&self, into: &mut Vec<Action>) {
         for (pair, cable) in &self.cables {
             for side in 0..2 {
@@ -81,7 +81,8 @@ impl Cluster {
         }
     }
 
-    /// Whether nothing is under way, on any cable or to any disk: no timer fires too soon.
+    /// Whether nothing is in flight on any link or to any disk, so that no timer would fire
+    /// prematurely.
     pub(super) fn is_idle(&self) -> bool {
         let writing = |server: &Server| server.broadcast().is_some_and(|b| b.saving().is_some());
         self.cables.values().all(|cable| cable.is_idle()) && !self.servers.iter().any(writing)

@@ -1,5 +1,5 @@
-//! A cluster as a state to be explored: the real broadcast on each server, its disk, and what is under way between
-//! them. It is copied for every step, so it has nothing else.
+//! The state that the model checker explores: each server's real broadcast and disk, and the frames
+//! in flight. It is cloned for every step, so it holds nothing else.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{Hash, Hasher};
@@ -14,65 +14,65 @@ use chatty_core::wire::frame::{Class, Frame};
 use crate::disk::Disk;
 use crate::server::slot_of;
 
-/// Classes of frames that servers exchange here: order holds within a class.
+/// The frame classes used here. Order is preserved within a class.
 pub(super) const CLASSES: [Class; 3] = [Class::Control, Class::Live, Class::CatchUp];
 
-/// 64 bits that are equal for equal values, on every run.
+/// A 64-bit hash that is stable across runs.
 pub(super) fn print(value: impl Hash) -> u64 {
     ahash::RandomState::with_seeds(1, 2, 3, 4).hash_one(value)
 }
 
-/// One thing that can happen.
+/// One step of the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// A client of this server says something.
+    /// A client of this server sends a message.
     Say(usize),
-    /// The next frame of a class arrives at one end of a cable.
+    /// The next frame of a class arrives at one end of a link.
     Deliver(Pair, usize, Class),
-    /// The batch that a server writes is on its disk.
+    /// The batch that a server is writing reaches its disk.
     Synced(usize),
     /// A timer of a server fires.
     Fire(usize, Timer),
-    /// A server dies; the batch being written is on its disk.
+    /// A server crashes, and the batch being written is on its disk.
     DieWritten(usize),
-    /// A server dies; what is not on its disk is lost.
+    /// A server crashes, and everything not on its disk is lost.
     Die(usize),
-    /// A dead server starts as a new run.
+    /// A crashed server starts as a new run.
     Start(usize),
-    /// A cable breaks: what is sent from now on is lost.
+    /// A link breaks. Everything sent from now on is lost.
     Cut(Pair),
-    /// An end notices; what had not arrived is lost.
+    /// One end notices the break. Frames that had not arrived are lost.
     Notice(Pair, usize),
     /// Two servers connect.
     Connect(Pair),
 }
 
-/// Two servers, the lesser first.
+/// Two servers, the lower index first.
 pub type Pair = (usize, usize);
 
-/// The state that is explored: two with one print behave alike.
+/// A state of the model. Two states with the same fingerprint behave identically.
 #[derive(Clone)]
 pub struct Cluster {
     pub(super) servers: Vec<Server>,
     pub(super) cables: BTreeMap<Pair, Arc<Cable>>,
-    /// What may still happen.
+    /// The remaining budget of messages and faults.
     pub(super) left: Left,
-    /// The rule that the step to here broke.
+    /// The invariant that the step into this state violated.
     pub(super) broken: Option<Arc<str>>,
 }
 
-/// How often each bounded thing may still happen.
+/// How many more times each bounded action may happen.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Left {
-    /// Things to say, server by server.
+    /// The messages left to send, per server.
     pub(super) says: Vec<u8>,
     pub(super) crashes: u8,
-    /// Which server dies, if that is decided.
+    /// The server that will crash, if that is fixed in advance.
     pub(super) victim: Option<usize>,
     pub(super) cuts: u8,
-    /// Timers that fire too early for what they wait for.
+    /// Timers that fire before what they wait for could arrive.
     pub(super) hasty: u8,
-    /// Comparisons of digests that no new link asks for.
+    /// Digest comparisons other than those of new links.
     pub(super) digests: u8,
 }
 
@@ -83,15 +83,15 @@ pub(super) struct Server {
     pub(super) disk: Arc<Disk>,
     /// How many times it started.
     pub(super) starts: u8,
-    /// What it said: log and number, in order.
+    /// The log and sequence number of each message that it sent, in order.
     pub(super) said: Arc<Vec<(Log, u64)>>,
     pub(super) slot: Slot,
     print: u64,
-    /// Whether it has changed since the print was made.
+    /// Whether it has changed since the fingerprint was computed.
     changed: bool,
 }
 
-/// A run of a server: what a crash ends.
+/// A run of a server: the state that a crash loses.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Run {
     pub(super) broadcast: Broadcast,
@@ -120,12 +120,13 @@ impl Server {
         }
     }
 
-    /// To be called after a change of the server; [`Self::seal`] makes its print.
+    /// Call this after modifying the server. [`Self::update_fingerprint`] then recomputes the
+    /// fingerprint.
     pub(super) const fn change(&mut self) {
         self.changed = true;
     }
 
-    /// Makes the print anew, if the server has changed.
+    /// Recomputes the fingerprint if the server has changed.
     pub(super) fn seal(&mut self) {
         if std::mem::take(&mut self.changed) {
             let run = self.run.as_ref().map(|run| (&run.broadcast, &run.clock, run.links));
@@ -145,13 +146,13 @@ impl Server {
 /// A connection between two servers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Cable {
-    /// What each end calls it: an order among its own links, and no more.
+    /// Each end's ID for the link. It only orders that end's own links.
     pub(super) links: [LinkId; 2],
-    /// Whether what is sent still gets through.
+    /// Whether frames still get through.
     pub(super) whole: bool,
     /// Which ends think it is up.
     pub(super) up: [bool; 2],
-    /// What is under way to each end, class by class.
+    /// The frames in flight to each end, per class.
     pub(super) to: [[VecDeque<Letter>; 3]; 2],
 }
 
@@ -164,14 +165,14 @@ impl Cable {
         self.to.iter().flatten().all(VecDeque::is_empty)
     }
 
-    /// Whether its ends are still finding out whether they hold the same.
+    /// Whether its ends are still comparing digests.
     pub(super) fn compares(&self) -> bool {
         let mut letters = self.to.iter().flatten().flatten();
         letters.any(|letter| matches!(&*letter.frame, Frame::Digest(_)))
     }
 }
 
-/// A frame under way.
+/// A frame in flight.
 #[derive(Clone)]
 pub(super) struct Letter {
     pub(super) frame: Arc<Frame>,
@@ -208,7 +209,7 @@ impl Hash for Cluster {
 }
 
 impl Cluster {
-    /// Equal for equal states.
+    /// A hash that is equal for equal states.
     pub(super) fn print(&self) -> u64 {
         print(self)
     }

@@ -1,4 +1,4 @@
-//! Whether a scope leads to the same with and without the reductions of `reduce.rs`.
+//! Checks that a scope has the same outcomes with and without the reductions of `reduce.rs`.
 
 use ahash::AHashSet;
 use chatty_core::id::Log;
@@ -8,30 +8,30 @@ use super::scope::Scope;
 
 type Prints = AHashSet<u64>;
 
-/// What a scope leads to.
+/// The outcomes of a scope.
 #[derive(Clone, Debug, Default)]
 pub struct Reached {
     /// Distinct states.
     pub states: usize,
     /// Distinct contents of each disk, in all states.
     pub disks: Prints,
-    /// Distinct ends, in which nothing can happen any more: disks, and what each server holds, counts, pushes and
-    /// stamps.
+    /// Distinct terminal states: the disks, and what each server holds, counts, pushes and
+    /// timestamps.
     pub ends: Prints,
-    /// The first broken rule.
+    /// The first violated invariant.
     pub broken: Option<String>,
 }
 
 impl Reached {
-    /// Whether another exploration led to the same: the same disks on the way, the same ends, and a
-    /// broken rule if this one found one.
+    /// Whether another exploration had the same outcomes: the same intermediate disks and terminal
+    /// states, or a violation if this one found one.
     pub fn is_same(&self, other: &Self) -> bool {
         self.broken.is_some() == other.broken.is_some()
             && (self.broken.is_some() || (&self.disks, &self.ends) == (&other.disks, &other.ends))
     }
 }
 
-/// Explores a whole scope, by itself and in one thread, until a rule is broken.
+/// Explores a whole scope on one thread, without stateright, until an invariant is violated.
 pub fn reach(scope: &Scope) -> Reached {
     let mut reached = Reached::default();
     let mut known = Prints::default();
@@ -97,11 +97,11 @@ mod tests {
     use super::*;
     use crate::model::SCOPES;
 
-    /// Scopes that take some seconds together, as tests are built.
+    /// The scopes that together take a few seconds in a test build.
     const QUICK: [&str; 7] = ["calm", "talk", "alias", "crash", "digest", "prune-1", "plan"];
 
     #[test]
-    fn reductions_lead_to_the_same_disks_and_the_same_ends() {
+    fn reductions_preserve_disks_and_final_states() {
         for (_, scope) in SCOPES.iter().filter(|(_, scope)| QUICK.contains(&scope.name)) {
             let reduced = reach(scope);
             let full = reach(&Scope { reduced: false, ..scope.clone() });

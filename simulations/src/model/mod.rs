@@ -1,11 +1,11 @@
-//! Every order of events in small clusters, explored by a model checker (stateright) on the real
-//! core: the states are clusters of real [`chatty_core::node::broadcast::Broadcast`]s with their disks,
-//! the steps are calls of them.
+//! Explores every ordering of events in small clusters with a model checker (stateright) on the
+//! real core. The states are clusters of real [`chatty_core::node::broadcast::Broadcast`]s with
+//! their disks, and the steps are calls to them.
 //!
-//! What a state leaves out, so that there are finitely many: time stands still and timers fire in
-//! any order ([`chatty_core::node::broadcast::Timer`]); a server takes one input a tick; both ends of a
-//! new connection come up together; reads of the disk are done within the step. What is bounded by
-//! a scope: what is said, crashes, cuts, and timers that fire before an answer could have come.
+//! To keep the state space finite, time stands still and timers fire in any order
+//! ([`chatty_core::node::broadcast::Timer`]), a server takes one input per tick, both ends of a new
+//! connection come up together, and disk reads complete within the step. A scope bounds the
+//! messages, crashes, link cuts, and timers that fire before an answer could arrive.
 
 mod actions;
 mod cluster;
@@ -24,7 +24,7 @@ pub use cluster::{Action, Cluster, Pair};
 pub use compare::{Reached, reach};
 pub use scope::{SCOPES, Scope, Size};
 
-/// A scope as a model: its states, its steps, its rules.
+/// A scope as a stateright model.
 struct Explored(Scope);
 
 impl Model for Explored {
@@ -72,26 +72,28 @@ impl Model for Explored {
     }
 }
 
-/// What came of exploring a scope.
+/// The result of exploring a scope.
 #[derive(Clone, Debug)]
 pub struct Report {
     /// Distinct states.
     pub states: usize,
-    /// Steps taken, also to states that were known.
+    /// Steps taken, including those into known states.
     pub steps: usize,
-    /// The longest way looked at.
+    /// The longest path explored.
     pub depth: usize,
     /// How long it took.
     pub took: Duration,
-    /// Whether every state was looked at: neither a broken rule nor the time limit ended it.
+    /// Whether every state was explored, without stopping at a violation or the time limit.
     pub whole: bool,
-    /// A rule that was broken, with the steps that led to it; or something that must happen and never does.
+    /// A violated invariant with the steps that led to it, or a required state that was never
+    /// reached.
     pub broken: Option<String>,
 }
 
-/// Explores a scope, until it is done, a rule is broken, or the time is over. A small one breadth
-/// first, so that the way to a broken rule is the shortest; a large one depth first: only the states
-/// on the way are kept, of all others 8 bytes, so that memory bounds nothing before time does.
+/// Explores a scope until it is exhausted, an invariant is violated, or the time is up. A small
+/// scope is searched breadth first, which finds the shortest counterexample. A large one is
+/// searched depth first, which stores only the current path and 8 bytes per other state, so that
+/// time runs out before memory.
 #[expect(clippy::disallowed_methods, reason = "measures the check itself, outside every world")]
 pub fn check(size: Size, scope: &Scope, threads: usize, limit: Option<Duration>) -> Report {
     let began = Instant::now();
@@ -138,7 +140,7 @@ fn report(
     }
 }
 
-/// The way to a broken rule, step by step.
+/// Formats the path to a violation, step by step.
 fn tell(scope: &Scope, path: &[(Cluster, Option<Action>)]) -> String {
     use std::fmt::Write;
     let last = path.last();

@@ -1,53 +1,60 @@
-//! Reduces the number of states without losing one that breaks a rule. `--full` explores without it, and `--compare`
-//! both ways: what each disk holds in any state, and all ends, are the same.
+//! Reduces the number of states without losing any that violates an invariant. `--full` explores
+//! without the reductions. `--compare` explores both ways and checks that the disk contents in all
+//! states, and all terminal states, are the same.
 //!
-//! **States that differ in nothing that matters are one.** [`Broadcast::forget_spent`] names what is
-//! forgotten of a server, each with its reason; besides, what a disk holds about other disks is read by
-//! a start alone, so it is forgotten where none is to come; and hops only rank feeds, so they are where
-//! nobody can have one too many. What a link was last asked is held against digests alone, so it is
-//! forgotten where none is to come. What is counted for a server that is not linked is told anew, as a
-//! whole, when it is; only less than that would matter, so what is still on its disk is forgotten. Which
-//! link is the older decides whom of two to ask that can serve alike, and nothing else: where that cannot
-//! come about, links are named by their other ends ([`Cluster::ranks_links`]).
+//! **States that differ only in irrelevant data are merged.** [`Broadcast::forget_spent`] lists
+//! what is forgotten of a server, with the reasons. In addition:
 //!
-//! **Who dies is settled in advance**, where one crash is to come: the exploration begins once for each
-//! server. So it is known of the others that they do not start again, and of a cable between them that it
-//! loses nothing.
+//! - A disk's records about other disks are only read at startup, so they are forgotten if no
+//!   restart is to come.
+//! - Hop counts only rank feeds, so they are forgotten if no server can have too many feeds.
+//! - The last request on a link is only compared with digests, so it is forgotten if none is to
+//!   come.
+//! - The counts for an unlinked server are reported again in full when it links. Only a lower
+//!   report would matter, so counts of what is still on its disk are forgotten.
+//! - The age of links only decides which of two equally suitable peers to ask. If that cannot
+//!   arise, links are named after their other end ([`Cluster::ranks_links`]).
 //!
-//! **Steps that clash with no other are taken at once** ([`Cluster::settle`]): whenever they are taken,
-//! and whatever is taken before, the same states follow. A way that takes such a step later is the same
-//! way with it moved forward. Each takes a frame from a cable, or a timer, or makes a server or a cable
-//! that was not there: so no loop is made of such steps alone, which would leave others out for ever.
-//! They are:
+//! **The crashing server is chosen in advance** if exactly one crash is to come, and the
+//! exploration starts once for each server. The others are then known not to restart, and a link
+//! between them is known to lose nothing.
 //!
-//! - a dead server starts: nobody but itself depends on that before they connect, and it writes nothing,
-//!   since all had written their first batch when the exploration began
-//! - a frame is taken that changes nothing, whenever it comes ([`Spent::Wholly`]); so it does not matter
-//!   either whether it is lost
-//! - a frame is taken that only tells what is on a disk, of events that are held here too, and it cannot
-//!   be lost ([`Spent::ButCounted`]): nothing is sent or asked for by that count, and too high a count is
-//!   found the sooner
-//! - an announcement is sent that is such a frame, on a link whose ends compare nothing any more: only a
-//!   comparison reads the count. If more would have gone with it, that goes by itself, in another frame
-//! - what a server does whose disk holds all there is ([`Ripe::Done`]), once no fault is to come and
-//!   nothing to be said: it only answers, each link by itself. What comes over a link may clash with the
-//!   announcement for that link, nothing else: if both can happen, both orders are explored, and nothing
-//!   else before
-//! - while nobody gets an event before nothing is under way any more ([`Outlook::quiet`]), the same goes for
-//!   a server that writes nothing; and what others announce, more than is here or not, is only taken down
-//! - two servers connect whose disks hold all there is
-//! - where a server holds all there is, and nobody can send it anything that makes a difference, its own
-//!   steps are explored before all others ([`Cluster::own`]), also what it writes to its disk
+//! **Steps that conflict with no other are taken immediately** ([`Cluster::settle`]). They lead to
+//! the same states whenever they are taken, so a path that takes one later is equivalent to the
+//! path with it moved forward. Each consumes a frame or a timer, or creates a server or a link, so
+//! they cannot form a cycle that starves other steps. They are:
 //!
-//! Taking one of these never lets a repair timer fire that could not have: one fires when nothing is
-//! under way, and each of these frames is under way until it is taken; what two servers that are done say
-//! to each other is taken at once.
+//! - A crashed server starts. Nothing else depends on that before they connect, and it writes
+//!   nothing, since every server wrote its first batch before the exploration began.
+//! - A frame is delivered that changes nothing whenever it arrives ([`Spent::Wholly`]), so losing
+//!   it doesn't matter either.
+//! - A frame is delivered that only reports disk contents that the receiver also holds, and that
+//!   cannot be lost ([`Spent::ButCounted`]). Nothing is sent or requested based on that count, and
+//!   a count that is too high is only found sooner.
+//! - An announcement that is such a frame is sent on a link whose ends have finished comparing.
+//!   Only a comparison reads the count. Anything that would have gone with it goes in a separate
+//!   frame.
+//! - Any step of a server whose disk holds everything ([`Completion::Done`]), once no faults or
+//!   messages are to come. It only answers, on each link independently. An incoming frame can
+//!   conflict only with that link's announcement. If both are enabled, both orders are explored
+//!   before anything else.
+//! - While no server can receive an event before the cluster is idle ([`Outlook::quiet`]), the same
+//!   holds for a server that is writing nothing, and announcements from others are only recorded,
+//!   whether or not they exceed what it holds.
+//! - Two servers whose disks hold everything connect.
+//! - If a server holds everything and nobody can send it anything relevant, its own steps,
+//!   including disk writes, are explored before all others ([`Cluster::independent_steps`]).
 //!
-//! **The rules see no difference.** All steps of each server are explored with all that it can have been
-//! told before, in some order with those of others. So a rule is not lost that looks at one server and a
-//! frame, like that on what a frame may announce or what may be counted for it ([`Cluster::check_counts`]);
-//! nor one of the end; nor one that stays broken, like two disks that differ. Who is pushed what is looked
-//! at when nothing is under way, and where steps are put before others everybody is pushed by everybody.
+//! None of these enables a repair timer that could not otherwise fire. A timer fires when nothing
+//! is in flight, each of these frames is in flight until it is delivered, and frames between two
+//! finished servers are delivered immediately.
+//!
+//! **The invariants are unaffected.** All steps of each server are explored with everything that it
+//! can have received before, in some order relative to other servers' steps. This preserves
+//! invariants about one server and a frame, such as what a frame may announce or what may be
+//! counted for it ([`Cluster::check_counts`]), invariants of terminal states, and violations that
+//! persist, such as two disks that differ. Feeds are checked when nothing is in flight, and steps
+//! are only prioritized where every server pushes to every other.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -62,7 +69,7 @@ use super::scope::{Scope, server_of};
 use super::step::end;
 
 impl Cluster {
-    /// Whether a server can still die.
+    /// Whether a server can still crash.
     pub(super) fn may_die(&self, n: usize) -> bool {
         self.left.crashes > 0 && self.left.victim.is_none_or(|victim| victim == n)
     }
@@ -71,7 +78,7 @@ impl Cluster {
         if self.may_die(n) { Restarts::Maybe } else { Restarts::Never }
     }
 
-    /// Whether all that is or will be under way on a cable arrives.
+    /// Whether everything that is or will be in flight on a link arrives.
     fn is_safe(&self, pair: Pair) -> bool {
         let whole = |cable: &Cable| cable.whole && cable.up == [true, true];
         self.left.cuts == 0
@@ -79,7 +86,7 @@ impl Cluster {
             && self.cables.get(&pair).is_some_and(|cable| whole(cable))
     }
 
-    /// The steps to explore, of all that can happen here.
+    /// The enabled steps that need to be explored.
     pub(super) fn choices(&self, scope: &Scope, into: &mut Vec<Action>) {
         match self.first().filter(|_| scope.reduced && !scope.is_narrow()) {
             Some(first) => into.extend(first),
@@ -87,7 +94,7 @@ impl Cluster {
         }
     }
 
-    /// The state after a step, and after all steps that clash with no other.
+    /// The state after a step and all following conflict-free steps.
     pub(super) fn after(&self, scope: &Scope, action: Action) -> Self {
         let mut next = self.clone();
         next.step(scope, action);
@@ -95,7 +102,7 @@ impl Cluster {
         next
     }
 
-    /// What such a step consists of.
+    /// The individual steps that [`Self::after`] takes.
     pub(super) fn steps(&self, scope: &Scope, action: Action) -> Vec<Action> {
         let (mut next, mut steps) = (self.clone(), vec![action]);
         next.step(scope, action);
@@ -103,8 +110,7 @@ impl Cluster {
         steps
     }
 
-    /// Takes the steps that clash with no other, whenever they are taken; the rules must hold
-    /// between them, too.
+    /// Takes all conflict-free steps. The invariants are checked between them too.
     pub(super) fn settle(&mut self, scope: &Scope, mut tell: impl FnMut(&Self, Action)) {
         while scope.reduced && !scope.is_narrow() && self.broken.is_none() {
             let Some(action) = self.eager() else { break };
@@ -151,7 +157,7 @@ impl Cluster {
                         return Some(Action::Deliver(*pair, side, *class));
                     }
                 }
-                // At the other end it is taken at once, or after what is before it.
+                // The other end takes it immediately, or after the frames ahead of it.
                 let only_counts = safe && self.left.digests == 0 && !cable.compares();
                 let there = self.servers[end(*pair, 1 - side)].broadcast();
                 let held = |(log, upto)| there.is_some_and(|there| there.holds(log, upto));
@@ -171,7 +177,7 @@ impl Cluster {
         })
     }
 
-    /// A step that comes before all others with which it could clash.
+    /// A set of steps that can be explored before all others without missing a conflict.
     fn first(&self) -> Option<Vec<Action>> {
         if self.broken.is_some() {
             return None;
@@ -193,10 +199,11 @@ impl Cluster {
         self.own(&outlook)
     }
 
-    /// All steps of one server that nobody else can add to: it holds all there is or gets nothing for now,
-    /// its links are all up, nothing is under way from it that would be answered, and nobody asks it for
-    /// anything before nothing is under way any more. So something must be, to this server or to its disk,
-    /// unless all hold everything. The fewest such steps.
+    /// The steps of one server that no other server can add to, choosing the server with the
+    /// fewest. It holds everything or receives nothing for now, all its links are up, none of its
+    /// frames in flight would be answered, and nobody requests anything from it before the cluster
+    /// is idle. So something must be in flight to it or to its disk, unless all servers hold
+    /// everything.
     fn own(&self, Outlook { ripe, quiet, asks }: &Outlook) -> Option<Vec<Action>> {
         if *asks || !self.cables.values().all(|cable| cable.whole && cable.up == [true, true]) {
             return None;
@@ -229,7 +236,7 @@ impl Cluster {
         able.filter_map(own).min_by_key(Vec::len)
     }
 
-    /// How far each server is from what it will be in the end.
+    /// How far each server is from its final state.
     pub(super) fn outlook(&self) -> Outlook {
         let left = &self.left;
         let faults = left.crashes + left.cuts + left.hasty + left.digests;
@@ -298,11 +305,11 @@ impl Cluster {
         Outlook { ripe: (0..all).map(ripe).collect(), quiet, asks }
     }
 
-    /// Forgets what makes no difference any more after fewer servers can die.
+    /// Forgets the state that has become irrelevant because fewer servers can crash.
     pub(super) fn forget(&mut self) {
         for n in 0..self.servers.len() {
             let restarts = self.restarts(n);
-            // A dead server has yet to start from its disk.
+            // A crashed server has yet to start from its disk.
             let Some(run) = &mut self.servers[n].run else { continue };
             Arc::make_mut(run).broadcast.forget_spent(restarts);
             self.forget_disks(n);
@@ -310,8 +317,8 @@ impl Cluster {
         }
     }
 
-    /// Forgets what only a comparison would read, for links on which none will come any more; and what is counted for
-    /// servers that are not linked, since the next comparison tells all of it.
+    /// Forgets what only a digest comparison would read, on links that will have none. Also forgets
+    /// the counts for unlinked servers, which the next comparison reports in full.
     fn forget_compared(&mut self) {
         let ended = |cable: &Cable| self.left.digests == 0 && !cable.compares();
         let ended = self.cables.iter().filter(|(_, cable)| ended(cable));
@@ -341,8 +348,8 @@ impl Cluster {
         }
     }
 
-    /// Whether it can matter which of a server's links is the older: of two that can serve alike that one
-    /// is asked. Of three servers that can be two only for a log whose run is over.
+    /// Whether the age of a server's links can matter. Of two equally suitable peers, the older
+    /// link is asked. With three servers, there can only be two for a log whose run has ended.
     pub(super) fn ranks_links(&self, n: usize) -> bool {
         let Some(broadcast) = self.servers[n].broadcast() else { return false };
         if self.servers.len() > 3 || self.left.crashes > 0 || !broadcast.has_feeds_for_all() {
@@ -363,7 +370,7 @@ impl Cluster {
             || sent.any(|(log, upto)| lacks(log, upto))
     }
 
-    /// Only a server that starts reads what its disk holds about others.
+    /// Forgets a disk's records about other disks, which are only read at startup.
     pub(super) fn forget_disks(&mut self, n: usize) {
         if self.restarts(n) == Restarts::Never && self.servers[n].disk.names_disks() {
             Arc::make_mut(&mut self.servers[n].disk).forget_disks();
@@ -374,22 +381,22 @@ impl Cluster {
 /// What can still happen.
 pub(super) struct Outlook {
     pub(super) ripe: Vec<Ripe>,
-    /// Whether no server gets an event before nothing is under way any more: none is under way, none was
-    /// asked for or will be, and nobody finds out that it lost a link.
+    /// Whether no server receives an event before the cluster is idle: none is in flight, none was
+    /// or will be requested, and no server has a broken link left to notice.
     quiet: bool,
-    /// Whether somebody may ask for an event before nothing is under way any more: he is told, or could be,
-    /// by a new link of all that it holds, and asks for it at once.
+    /// Whether a server may request an event before the cluster is idle, because a new link
+    /// reports, or could report, all that its peer holds.
     asks: bool,
 }
 
-/// How far a server is from its end state, if no fault and no message will come any more.
+/// How close a server is to its final state, if no more faults or messages come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Ripe {
     /// It may lack something.
     Not,
-    /// It holds all that is anywhere or under way.
+    /// It holds everything that exists or is in flight.
     Full,
-    /// So does its disk.
+    /// Its disk holds everything too.
     Done,
 }
 
@@ -397,8 +404,7 @@ fn announces(broadcast: &Broadcast, link: LinkId) -> bool {
     broadcast.timers().contains(&Timer::Announce(link))
 }
 
-/// A frame as it travels: how often it was pushed on tells nobody anything where nobody is ever fed by
-/// one link too many.
+/// Zeroes a frame's hop count where it is irrelevant, because no server can have too many feeds.
 pub(super) fn without_hops(sender: &Broadcast, frame: Arc<Frame>) -> Arc<Frame> {
     match &*frame {
         Frame::Events(events) if sender.has_feeds_for_all() => {

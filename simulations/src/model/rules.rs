@@ -1,4 +1,4 @@
-//! What must hold in every state, and in every state in which nothing is left to happen.
+//! The invariants of every state, and of every quiescent state.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,12 +14,12 @@ use super::cluster::{Action, Cable, Cluster, Pair, Server};
 use super::scope::Scope;
 use super::step::end;
 
-/// One state in this many is left alone, to see whether everything comes to rest.
+/// One state in this many is run to quiescence, to check that it converges.
 const REST_FROM_ONE_IN: u64 = 64;
 
 impl Cluster {
-    /// What a server announces is on its disk; and nobody asks for anything, nor pushes but by the
-    /// plan, unless something went wrong.
+    /// Checks that a server only announces what is on its disk, and that without faults nobody
+    /// requests repairs or pushes outside the plan.
     pub(super) fn check_frame(&mut self, scope: &Scope, n: usize, own: Log, frame: &Frame) {
         match frame {
             Frame::Have(haves) | Frame::Vector(haves) => {
@@ -46,15 +46,15 @@ impl Cluster {
         }
     }
 
-    /// Whether nothing has gone wrong so far.
+    /// Whether no fault has occurred so far.
     fn is_calm(&self, scope: &Scope) -> bool {
         let left = &self.left;
         let faults = (left.crashes, left.cuts, left.hasty, left.digests);
         faults == (scope.crashes, scope.cuts, scope.hasty, scope.digests) && !scope.is_narrow()
     }
 
-    /// A stamp is above everything that its server could have shown, and that its client could be
-    /// answering.
+    /// Checks that a new timestamp exceeds everything that its server could have delivered, and
+    /// that its client could be replying to.
     pub(super) fn check_stamp(&mut self, n: usize, log: Log, seq: u64, stamp: Hlc) {
         let entries = self.servers[n].disk.logs().values().flatten();
         let others = entries.filter(|entry| (entry.log, entry.event.seq) != (log, seq));
@@ -63,8 +63,8 @@ impl Cluster {
         }
     }
 
-    /// Agreement on prefixes: what two disks hold of a log is alike as far as both reach, and is
-    /// what its server said, in its order.
+    /// Prefix agreement: two disks' copies of a log match as far as both reach, and hold what its
+    /// server sent, in order.
     fn logs_agree(&self) -> bool {
         let prefix = |a: &Server, b: &Server| {
             a.disk.logs().iter().all(|(log, entries)| {
@@ -83,7 +83,7 @@ impl Cluster {
             })
     }
 
-    /// No duplication: a timeline has a message once.
+    /// No duplication: a timeline contains each message once.
     fn messages_stand_once(&self) -> bool {
         self.servers.iter().all(|server| {
             let timeline = server.disk.timeline(RoomId::new(1));
@@ -93,8 +93,8 @@ impl Cluster {
         })
     }
 
-    /// If a server counts events for a disk, they are there. If it calls something replicated, it counts it for a
-    /// majority of disks.
+    /// Events that a server counts for a disk are on it, and events that it calls replicated are
+    /// counted for a majority of disks.
     fn counts_are_covered(&self) -> bool {
         let all = self.servers.len();
         self.logs().into_iter().all(|log| {
@@ -120,7 +120,7 @@ impl Cluster {
         })
     }
 
-    /// What a server counts for the disks of others.
+    /// What a server counts for the other servers' disks.
     pub(super) fn counted(&self, n: usize) -> Vec<(usize, Log, u64)> {
         let Some(broadcast) = self.servers[n].broadcast() else { return Vec::new() };
         let mut logs = self.logs();
@@ -132,9 +132,9 @@ impl Cluster {
         each.collect()
     }
 
-    /// A server counts for another's disk what a frame of that one told, which is held against the disk
-    /// when it leaves, and nothing else: whatever is on that disk by then. An equal digest tells what
-    /// is on the own disk.
+    /// Checks that a server counts for a peer's disk only what that peer's frames reported,
+    /// regardless of what is on the disk by then. Those frames are checked against the disk when
+    /// sent. A matching digest reports the contents of the receiver's own disk.
     pub(super) fn check_counts(
         &mut self,
         n: usize,
@@ -164,7 +164,7 @@ impl Cluster {
         self.servers.iter().flat_map(|server| server.disk.logs().keys().copied()).collect()
     }
 
-    /// The first rule for every state that does not hold in this one.
+    /// The first per-state invariant that this state violates.
     pub(super) fn broken_rule(&self, scope: &Scope) -> Option<&'static str> {
         let rules = [
             (self.logs_agree(), "two disks differ in a log, or hold what nobody said"),
@@ -176,7 +176,7 @@ impl Cluster {
         rules.into_iter().find(|(holds, _)| !holds).map(|(_, rule)| rule)
     }
 
-    /// The first rule that does not hold in this state.
+    /// The first violation of any kind in this state.
     pub(super) fn wrong(&self, scope: &Scope) -> Option<String> {
         if let Some(broken) = &self.broken {
             return Some(broken.to_string());
@@ -199,15 +199,15 @@ impl Cluster {
             .map(|what| format!("left alone, {what}"))
     }
 
-    /// Whether nothing is left to happen by itself.
+    /// Whether nothing is left to happen on its own.
     pub(super) fn is_at_rest(&self) -> bool {
         let mut progress: Vec<Action> = Vec::new();
         self.progress(&mut progress);
         progress.is_empty()
     }
 
-    /// Convergence, once at rest: all disks hold the same, everybody knows it, nobody waits, and
-    /// no server starves of pushes that it did not decline.
+    /// Checks convergence in a quiescent state: all disks are equal, every server knows that, none
+    /// is waiting, and none lacks a feed that it did not decline.
     pub(super) fn differs_at_rest(&self) -> Option<&'static str> {
         let first = self.servers.first()?;
         for (n, server) in self.servers.iter().enumerate() {
@@ -257,15 +257,16 @@ impl Cluster {
             self.servers[other].broadcast().is_some_and(|other| {
                 let mut logs = broadcast.durable().iter().map(|(log, _)| log);
                 logs.any(|log| {
-                    // Nobody is planned to push a log to its own server, and that one says so to nobody.
+                    // The plan never pushes a log to its own server, and that server doesn't
+                    // announce this.
                     Some(log) != own && !other.pushes(back, log) && !broadcast.declines(link, log)
                 })
             })
         })
     }
 
-    /// While nothing is under way and no cable is cut, whoever can be pushed the log of a living
-    /// server is pushed it by as many links as it wants: also where a cable is gone that was one.
+    /// While nothing is in flight and no link is cut, every server that can be pushed a running
+    /// server's log has as many feeds as it wants, even if a former feed's link is gone.
     fn is_fed(&self, scope: &Scope) -> bool {
         let both = |cable: &Cable| cable.whole && cable.up == [true, true];
         if scope.is_narrow() || !self.is_idle() || !self.cables.values().all(|cable| both(cable)) {
@@ -298,7 +299,7 @@ impl Cluster {
         self.any_link(|broadcast, link, log| broadcast.is_pruned(link, log))
     }
 
-    /// Whether a link is taken not to push a log, without having been told.
+    /// Whether a link is assumed not to push a log without having been told.
     pub(super) fn has_planned(&self) -> bool {
         self.any_link(|broadcast, link, log| {
             broadcast.declines(link, log) && !broadcast.is_pruned(link, log)
@@ -317,7 +318,7 @@ impl Cluster {
         })
     }
 
-    /// Whether every server knows of every event that it is on all disks.
+    /// Whether all messages are sent and every server knows that each is replicated.
     pub(super) fn all_is_replicated(&self) -> bool {
         let said = self.servers.iter().flat_map(|server| server.said.iter());
         let mut said = said.copied();
@@ -329,7 +330,7 @@ impl Cluster {
         })
     }
 
-    /// Whether an event was said, is on no disk and can be on none any more: its server died.
+    /// Whether an event was sent but can never reach a disk, because its server crashed.
     pub(super) fn has_lost_a_tail(&self) -> bool {
         self.is_at_rest()
             && self

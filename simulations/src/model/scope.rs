@@ -1,4 +1,4 @@
-//! What is explored: how many servers, what they say, which faults.
+//! The scopes to explore: the number of servers, their messages and the faults.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -11,40 +11,41 @@ use chatty_core::kit;
 
 use crate::disk::Disk;
 
-/// A small world that is explored as a whole.
+/// A small configuration that is explored exhaustively.
 #[derive(Clone, Debug)]
 pub struct Scope {
     /// Its name.
     pub name: &'static str,
-    /// What it is for, in a line.
+    /// A one-line description.
     pub what: &'static str,
-    /// How many things each server says; there are as many servers.
+    /// How many messages each server sends. Its length is the number of servers.
     pub says: &'static [u8],
-    /// How many things the first server has said before, and all is at rest: a receiver prunes at
-    /// its second duplicate, and to explore the first would take most of the time.
+    /// How many messages the first server has sent and replicated beforehand. A receiver prunes at
+    /// its second duplicate, and exploring the first would take most of the time.
     pub before: u8,
     /// How many links push each log to a server.
     pub feeds: Feeds,
-    /// Who pushes what before anybody has asked for anything.
+    /// Which links push which logs initially.
     pub start: Start,
-    /// Server crashes, at any moment and any server; what a dying one was writing is there or not.
+    /// The number of crashes, of any server at any moment. A write in progress may or may not
+    /// survive.
     pub crashes: u8,
-    /// Cuts of a cable.
+    /// The number of link cuts.
     pub cuts: u8,
-    /// Repair timers that may fire while an answer is still under way. Without a limit, requests would go on for ever.
+    /// How many repair timers may fire while an answer is in flight. Without a limit, requests
+    /// would repeat forever.
     pub hasty: u8,
-    /// Digests that are compared, besides those of new links.
+    /// The number of digest comparisons besides those of new links.
     pub digests: u8,
-    /// Whether an fsync takes time; if not, it is done at once.
+    /// Whether an fsync is a separate step.
     pub fsync: Pace,
-    /// Whether `Have`s wait for their time; if not, they leave at once.
+    /// Whether `Have`s wait for their timer or are sent immediately.
     pub have: Pace,
-    /// Whether all servers say the same message, of one id.
+    /// Whether all servers send the same message ID.
     pub mids: Mids,
-    /// Bytes of pushed frames that may wait for a link.
+    /// How many bytes of pushed frames may be queued for a link.
     pub live_queue_bytes: usize,
-    /// Whether states count as one if their difference does not matter, and steps that clash with no other are taken at
-    /// once (`reduce.rs`).
+    /// Whether to merge equivalent states and take conflict-free steps immediately (`reduce.rs`).
     pub reduced: bool,
 }
 
@@ -57,12 +58,12 @@ pub enum Pace {
     Slow,
 }
 
-/// What ids messages have.
+/// How messages get their IDs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mids {
-    /// Each its own.
+    /// Each has its own.
     Own,
-    /// All the same: a client repeats one message at every server.
+    /// All have the same, as when a client resends one message to every server.
     Same,
 }
 
@@ -99,13 +100,13 @@ impl Scope {
         }
     }
 
-    /// Whether receivers have more links than feeds they want, and see this twice.
+    /// Whether receivers have more links than the feeds that they want, and see a duplicate twice.
     pub(super) fn prunes(&self) -> bool {
         let twice = self.before > 0 || self.says.iter().any(|says| *says > 1);
         self.start == Start::Flooded && self.feeds.max() < self.says.len() - 1 && twice
     }
 
-    /// Whether the plan has every log's own server feed everybody, and nobody else.
+    /// Whether the plan has only each log's own server feed everyone.
     pub(super) fn is_tree(&self) -> bool {
         self.start == Start::Pruned && self.feeds.max() == 1
     }
@@ -129,7 +130,7 @@ pub(super) fn server_of(n: usize) -> ServerId {
 const ONE: Feeds = Feeds::Some(NonZeroU8::MIN);
 const QUEUE: usize = 8 * 1024 * 1024;
 
-/// A calm world of three servers in which everything takes its time. The others are variants of it.
+/// Three servers without faults, where everything takes time. The other scopes are variants of it.
 const CALM: Scope = Scope {
     name: "calm",
     what: "nothing goes wrong: nothing is repaired, nobody is asked",
@@ -148,7 +149,7 @@ const CALM: Scope = Scope {
     reduced: true,
 };
 
-/// The same with fast disks and no delay before a `Have`.
+/// The same with instant fsyncs and no delay before a `Have`.
 const FAST: Scope = Scope { fsync: Pace::AtOnce, have: Pace::AtOnce, ..CALM };
 
 macro_rules! scope {

@@ -1,4 +1,4 @@
-//! What a step leads to.
+//! The model's transition function.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -16,19 +16,20 @@ use super::cluster::{Action, CLASSES, Cable, Cluster, Left, Letter, Pair, Run, S
 use super::reduce::without_hops;
 use super::scope::{Mids, Pace, Scope};
 
-/// The moment at which time stands still.
+/// The fixed current time.
 const NOW: Time = Time::from_micros(1000);
 
-/// Each server's wall clock is a little ahead of the one before it.
+/// Each server's wall clock is slightly ahead of the previous one's.
 pub(super) fn now_of(n: usize) -> Now {
     Now { time: NOW, wall_ms: WALL_MS + 10 * n as u64 }
 }
 
-/// Steps after which a cluster must have come to rest by itself.
+/// A cluster must become quiescent within this many steps.
 const REST_STEPS_MAX: usize = 10_000;
 
 impl Cluster {
-    /// All servers are up, linked, and have said what they hold: nothing, or what was said before.
+    /// A cluster whose servers are all up and linked and have announced what they hold: nothing, or
+    /// the earlier messages.
     pub(super) fn new(scope: &Scope) -> Self {
         let all = scope.says.len();
         let left =
@@ -39,7 +40,7 @@ impl Cluster {
             left,
             broken: None,
         };
-        // Nothing is left to happen yet, so it is not known what will matter.
+        // The budget isn't set yet, so the reductions can't know what will matter.
         let plain = Scope { reduced: false, ..scope.clone() };
         cluster.rest(&plain);
         for _ in 0..scope.before {
@@ -58,8 +59,9 @@ impl Cluster {
         cluster
     }
 
-    /// Where the exploration begins. If one server dies, it is decided in advance which: what leads up to it is
-    /// explored once for each, and more is known of what the others do.
+    /// The initial states. If exactly one server crashes, there is one state per choice of server.
+    /// The steps before the crash are then explored once for each, but more is known about the
+    /// other servers.
     pub(super) fn begin(scope: &Scope) -> Vec<Self> {
         let cluster = Self::new(scope);
         let victims: Vec<Option<usize>> = match scope.crashes {
@@ -78,7 +80,7 @@ impl Cluster {
         victims.into_iter().map(begin).collect()
     }
 
-    /// Lets happen what happens by itself, one thing after another, until nothing is left.
+    /// Takes the steps that happen on their own until none is left.
     pub(super) fn rest(&mut self, scope: &Scope) {
         let mut progress = Vec::new();
         for _ in 0..REST_STEPS_MAX {
@@ -93,7 +95,7 @@ impl Cluster {
         self.broken = Some(format!("not at rest after {REST_STEPS_MAX} steps").into());
     }
 
-    /// Takes a step; a panic of the core is a broken rule like any other.
+    /// Takes a step. A panic in the core counts as a violation.
     pub(super) fn step(&mut self, scope: &Scope, action: Action) {
         if let Err(panic) = catch_unwind(AssertUnwindSafe(|| self.take(scope, action))) {
             let what = panic
@@ -263,8 +265,8 @@ impl Cluster {
         }
     }
 
-    /// A name for a new link of a server that no link of this run had: after all others that are up; or by its other
-    /// end, if it does not matter which link is older.
+    /// A link ID that this run has not used. It sorts after all links that are up, or is derived
+    /// from the other end if the links' age doesn't matter.
     fn next_link(&mut self, scope: &Scope, n: usize, to: usize) -> LinkId {
         let up: Vec<LinkId> = self.links_of(n).map(|(_, link)| link).collect();
         let ranks = scope.reduced && self.ranks_links(n);
@@ -282,7 +284,7 @@ impl Cluster {
         name
     }
 
-    /// The links that a server thinks are up, each with its cable.
+    /// The links that a server believes are up, with their pairs.
     pub(super) fn links_of(&self, n: usize) -> impl Iterator<Item = (Pair, LinkId)> {
         self.cables.iter().flat_map(move |(pair, cable)| {
             let sides = (0..2).filter(move |side| end(*pair, *side) == n && cable.up[*side]);
@@ -290,7 +292,7 @@ impl Cluster {
         })
     }
 
-    /// A turn of a server's loop: one input, what is due, the end of the tick, its outputs.
+    /// One iteration of a server's loop: an input, due timers, the flush, and the outputs.
     fn tick(&mut self, scope: &Scope, n: usize, input: impl FnOnce(&mut Run, Now)) {
         let now = now_of(n);
         let Some(mut held) = self.servers[n].run.take() else { return };

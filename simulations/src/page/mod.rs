@@ -1,8 +1,8 @@
-//! A run as one HTML page that needs nothing else: a line for each server and client, messages as
-//! arrows, faults as bars, the broken rule marked.
+//! Renders a run as a self-contained HTML page: a lane for each server and client, arrows for
+//! messages, bars for faults, and a marker for the violation.
 //!
-//! All that comes from the run is data in one script element of JSON, in which `<` is escaped; the
-//! page puts it on the screen as text only.
+//! All data from the run is in one JSON script element with `<` escaped, and the page displays it
+//! only as text.
 
 use serde_json::{Value, json};
 
@@ -12,10 +12,10 @@ use crate::world::{Failure, World};
 
 const PAGE: &str = include_str!("page.html");
 
-/// How long the words for what went from one to another may be; the rest is cut off.
+/// The maximum length of a message's description. The rest is cut off.
 const WORDS_MAX: usize = 2000;
 
-/// The page of a run that was lived with a tape.
+/// Renders a run that was traced.
 pub fn page(title: &str, world: &World, failure: Option<&Failure>) -> String {
     let empty = Tape::default();
     let tape = world.tape.as_ref().unwrap_or(&empty);
@@ -120,7 +120,7 @@ mod tests {
     use chatty_core::time::Time;
 
     #[test]
-    fn words_of_a_run_cannot_leave_the_data_of_its_page() {
+    fn run_data_cannot_escape_its_script_element() {
         let what = "</script><script>alert(1)</script> \u{2028} \"'".to_string();
         let failure = Failure { what: what.clone(), at: Time::from_micros(7) };
         let page = page(&what, &World::new(1), Some(&failure));
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_asks_nobody_for_anything() {
+    fn page_loads_no_external_resources() {
         for word in ["http:", "https:", "src=", "href=", "@import", "url(", "fetch("] {
             assert!(!PAGE.contains(word), "{word} is in the page");
         }

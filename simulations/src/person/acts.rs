@@ -1,4 +1,4 @@
-//! What people do: they say things, read, and come and go.
+//! What simulated users do: send, read, join and leave.
 
 use chatty_core::client::{Ask, Command, Input, Ticket};
 use chatty_core::id::RoomId;
@@ -9,7 +9,7 @@ use crate::schedule::Does;
 use crate::world::World;
 
 impl World {
-    /// A person does what it draws, as in the first edition: says something, mostly.
+    /// Performs a random action as the first edition did, usually sending a message.
     pub(crate) fn act_first(&mut self, p: usize) -> Result<(), String> {
         let all = self.people.len() as u64;
         let rooms = self.swarm.rooms as u64;
@@ -37,7 +37,7 @@ impl World {
         self.act(p, &does)
     }
 
-    /// A person does something, if its client runs.
+    /// Performs an action, if the user's client is running.
     pub(crate) fn act(&mut self, p: usize, does: &Does) -> Result<(), String> {
         if !self.people[p].running || self.uses_face(p, does)? {
             return Ok(());
@@ -83,7 +83,7 @@ impl World {
         self.drive(p, Some(Input::Command(Command::Ask { ticket, ask })))
     }
 
-    /// A person says something.
+    /// Sends a message of random length.
     pub(crate) fn say(&mut self, p: usize, to: Target, level: Level) -> Result<(), String> {
         let ticket = self.people[p].ticket();
         let length = self.people[p].rng.below(60) as usize;

@@ -1,4 +1,4 @@
-//! A client in its world: what reaches it, and how its wishes are carried out.
+//! Drives a client in the simulated world: delivers its inputs and performs its outputs.
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::mine::Mine;
@@ -11,11 +11,11 @@ use crate::server::addr_of;
 use crate::strike::bites::Cause;
 use crate::world::{Action, World};
 
-/// How long the second device waits until it asks again for the account, in microseconds.
+/// How long a second device waits before checking again for the account, in microseconds.
 const SECOND_WAITS: u64 = 50_000;
 
 impl World {
-    /// Lets a client take something in, and does what it asks for.
+    /// Gives a client an input or a timeout, and performs its outputs.
     pub(crate) fn drive(&mut self, p: usize, input: Option<Input>) -> Result<(), String> {
         if !self.people[p].running {
             return Ok(());
@@ -28,7 +28,7 @@ impl World {
         self.obey(p)
     }
 
-    /// Does what a client and its face ask for.
+    /// Performs the outputs of a client and its front end.
     pub(super) fn obey(&mut self, p: usize) -> Result<(), String> {
         let now = self.time;
         while let Some(output) = self.people[p].face.poll_output() {
@@ -38,7 +38,7 @@ impl World {
                     self.people[p].habits.keep(bytes);
                     continue;
                 }
-                // People look when they like to.
+                // Simulated users look at the screen on their own schedule.
                 chatty_view::Output::Changed | chatty_view::Output::Notify(_) => continue,
             };
             match output {
@@ -73,7 +73,7 @@ impl World {
                     }
                 }
                 Output::Keep(batch, notes) => self.write_down(p, batch, notes),
-                // A bare client asked for none, and a face keeps them.
+                // A bare client requested no updates, and a view consumes them itself.
                 Output::Tell(_) => {}
                 Output::Emit(event) => {
                     self.people[p].journey.note(now, &event);
@@ -123,7 +123,7 @@ impl World {
         self.drive(p, None)
     }
 
-    /// A second device begins with the account of the first. Returns whether it can begin.
+    /// Gives a second device the first device's account. Returns whether the client can start.
     fn takes_account(&mut self, p: usize) -> bool {
         let Some(first) = self.people[p].device_of else { return true };
         let token = self.people[first].client().token().to_vec();
@@ -133,15 +133,15 @@ impl World {
         let seed = self.luck.of(Stream::Client(p)).bits();
         let person = &mut self.people[p];
         person.device_of = None;
-        // It goes by the name that is there.
+        // It keeps the account's existing name.
         (person.config.token, person.config.nick) = (token, None);
         person.show_face(seed);
         true
     }
 
     pub(crate) fn connected(&mut self, p: usize, conn: Conn) {
-        // The handshake's answer travels like everything else. A timer of its own would only add an action, so the
-        // client hears of it now.
+        // The handshake's answer has a delay like everything else. A separate timer would only add
+        // an action, so the client is notified now.
         let _ = self.client_delay(p);
         let Some(conn) = self.people[p].own_conn(conn.0) else { return };
         let result = self.drive(p, Some(Input::Connected(conn)));

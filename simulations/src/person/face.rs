@@ -1,4 +1,5 @@
-//! How a person uses its client: directly, as programs do, or by a view, as people do.
+//! How a simulated user drives the client: directly, like a program, or through a view, like a
+//! person.
 
 use chatty_core::client::{self, Client};
 use chatty_core::time::Time;
@@ -6,16 +7,17 @@ use chatty_view::{Config, Input, Output, View};
 
 use crate::world::Edition;
 
-/// See the module.
+/// A client, with or without a view.
 pub(super) enum Face {
-    /// The client machine alone: worlds of the first edition, and those made of chosen parts.
+    /// Only the client state machine, for first-edition worlds and hand-built ones.
     Bare(Client),
-    /// With a view, which owns it.
+    /// A view that owns the client.
     Seen(Box<View>),
 }
 
 impl Face {
-    /// `landing` is the room of somebody who is in none, `kept` what an earlier face left.
+    /// `landing` is the room for a user who is in none, and `kept` is the state that an earlier
+    /// front end saved.
     pub(super) fn new(
         edition: Edition,
         client: client::Config,
@@ -43,7 +45,7 @@ impl Face {
         }
     }
 
-    /// Takes in what has happened outside.
+    /// Handles an input from the network or the disk.
     pub(super) fn handle(&mut self, now: Time, input: client::Input) {
         match self {
             Self::Bare(client) => client.handle(now, input),
@@ -51,7 +53,7 @@ impl Face {
         }
     }
 
-    /// Takes in what its person does. Without a view, nothing happens.
+    /// Handles an input from the user. Does nothing without a view.
     pub(super) fn act(&mut self, now: Time, input: Input) {
         if let Self::Seen(view) = self {
             view.handle(now, input);
@@ -72,7 +74,7 @@ impl Face {
         }
     }
 
-    /// The next thing to do.
+    /// Returns the next output.
     pub(super) fn poll_output(&mut self) -> Option<Output> {
         match self {
             Self::Bare(client) => client.poll_output().map(Output::Net),

@@ -1,8 +1,9 @@
-//! What people do with their faces: they go from room to room, type half a text and go elsewhere, look at what is
-//! there, look away, and say some of their messages by hand.
+//! What simulated users do in their front ends: switch rooms, leave drafts, look at the screen,
+//! look away, and type some of their messages.
 //!
-//! They do it only when a schedule has them act, so a run with few acts has little of it. What they do depends on the
-//! person's own luck and on the moment: if an act is taken out of a run, the others stay the same.
+//! They do this only when the schedule has them act, so a run with few actions has little of it.
+//! The choices depend only on the user's own seed and the time, so removing one action leaves the
+//! others unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,34 +19,34 @@ use super::{BUSY_ROOM, Loses, Person, Words, room_name};
 use crate::schedule::Does;
 use crate::world::World;
 
-/// In one of this many acts a person also looks around.
+/// In one of this many actions, a user also browses.
 const AROUND_ONE_IN: u64 = 3;
 
-/// Shows the list and the box, but no line.
+/// Shows the conversation list and the composer, but no entries.
 pub(super) const NO_LINES: Viewport = Viewport::new(0, None);
 
-/// What a person knows of its face, to compare with what that shows.
+/// The expected state of a user's front end, to compare with its snapshots.
 #[derive(Debug, Default)]
 pub(super) struct Habits {
-    /// Feeds what it does, together with the moment.
+    /// Seeds the user's choices, together with the time.
     luck: u64,
-    /// What it typed and did not say, by conversation.
+    /// The unsent drafts, by conversation.
     pub(super) drafts: BTreeMap<ConversationId, String>,
-    /// What the face last wanted kept, and the drafts at that time.
+    /// The state that the front end last saved, and the drafts at that time.
     kept: (Vec<u8>, BTreeMap<ConversationId, String>),
-    /// All that was typed and never said, by all its faces.
+    /// Every text that was typed but never sent, across restarts.
     pub(super) unsaid: BTreeSet<String>,
-    /// The rooms in which its face begins.
+    /// The rooms that the front end opens at startup.
     begins_in: BTreeSet<RoomId>,
-    /// The messages of each room that its face opened: those that came with that, and those told since.
+    /// The messages of each opened room: those that came with opening it and those received since.
     pub(super) told: BTreeMap<RoomId, BTreeMap<Identity, Key>>,
-    /// All lines that came with the opening of a room: a program is not told them again.
+    /// All messages that came with opening a room. They are not delivered to the program again.
     pub(super) read: BTreeSet<Identity>,
-    /// Whether its server counts what is new.
+    /// Whether the server tracks this user's unread counts.
     pub(super) is_followed: bool,
-    /// How often it looked.
+    /// How often the user looked at the screen.
     pub(super) looks: u64,
-    /// How many things it said by hand.
+    /// How many messages the user typed.
     pub(super) said: u64,
 }
 
@@ -54,7 +55,7 @@ impl Habits {
         Self { luck, ..Self::default() }
     }
 
-    /// Its face has opened a room. What was there before is read anew.
+    /// Records that the front end opened a room, which replaces that room's earlier messages.
     pub(super) fn opened(&mut self, opened: &RoomOpened) {
         let messages = opened.lines.iter().filter_map(|line| Some((line.identity()?, line.key())));
         let told: BTreeMap<Identity, Key> = messages.collect();
@@ -62,7 +63,7 @@ impl Habits {
         self.told.insert(opened.room.id, told);
     }
 
-    /// Its client was told a line.
+    /// Records an entry that the client received.
     pub(super) fn heard(&mut self, line: &Line) {
         if let Some(identity) = line.identity()
             && let Some(told) = self.told.get_mut(&line.event.room)
@@ -71,7 +72,7 @@ impl Habits {
         }
     }
 
-    /// Whether its face is in the rooms in which it begins.
+    /// Whether the front end has opened all its initial rooms.
     pub(super) fn has_begun(&self) -> bool {
         self.begins_in.iter().all(|room| self.told.contains_key(room))
     }
@@ -84,7 +85,7 @@ impl Habits {
         self.kept.0.clone()
     }
 
-    /// Its face is gone, with all that was not kept.
+    /// Discards everything that the front end had not saved.
     pub(super) fn lose_face(&mut self, loses: Loses) {
         if loses == Loses::All {
             self.kept = Default::default();
@@ -98,13 +99,14 @@ impl Habits {
 }
 
 impl Person {
-    /// The conversation in front. `None` if somebody is being looked for, too: what is typed is for him then.
+    /// The active conversation. It is `None` during a user lookup, because the draft then belongs
+    /// to the user being looked up.
     fn front(&self) -> Option<ConversationId> {
         let front = self.face.view()?.snapshot(&NO_LINES).active?;
         (!front.is_draft_pending).then_some(front.id)
     }
 
-    /// The ticket of a line that its face has begun to say, and that is not noted yet.
+    /// The ticket of a message that the front end has just submitted and that is not recorded yet.
     fn just_said(&self) -> Option<Ticket> {
         let tickets = self.face.view()?.saying().map(|(ticket, _)| ticket);
         tickets.filter(|ticket| !ticket.is_restored() && !self.said.contains_key(ticket)).max()
@@ -112,7 +114,7 @@ impl Person {
 }
 
 impl World {
-    /// A face begins in a room that its program joins.
+    /// Makes the front end open a room that its program joins.
     pub(super) fn begin_in(&mut self, p: usize, room: String) -> Result<(), String> {
         if self.people[p].face.view().is_none() {
             return Ok(());
@@ -121,7 +123,8 @@ impl World {
         self.see(p, Input::Action(Action::OpenByName(room)))
     }
 
-    /// Lets a person do something with its face, if it has one. Returns whether that was the act itself.
+    /// Lets a user interact with their front end, if they have one. Returns whether that performed
+    /// the action itself.
     pub(super) fn uses_face(&mut self, p: usize, does: &Does) -> Result<bool, String> {
         let person = &self.people[p];
         let Some(view) = person.face.view() else { return Ok(false) };
@@ -141,8 +144,8 @@ impl World {
         Ok(false)
     }
 
-    /// Where somebody should say something, and how long it is. People only wait until it is stored; if an act asks for
-    /// more, a program does it.
+    /// The conversation and length of an action's message, if it can be typed. A front end only
+    /// waits for `Stored`, so the program performs actions that ask for more.
     fn said_by_hand(&self, does: &Does) -> Option<(ConversationId, usize)> {
         let room = |name: &str| ConversationId::Room(RoomId::public(name));
         match does {
@@ -158,8 +161,8 @@ impl World {
         }
     }
 
-    /// A person says something by hand. Somebody with two devices says it on both now and then: that makes two lines
-    /// with the same words.
+    /// Types and sends a message. A user with two devices sometimes sends it on both, which creates
+    /// two messages with the same text.
     fn says_by_hand(
         &mut self,
         p: usize,
@@ -177,7 +180,7 @@ impl World {
         Ok(())
     }
 
-    /// Another device of the same account, if one runs.
+    /// Another running device of the same account.
     fn other_device(&self, p: usize) -> Option<usize> {
         let account = self.people[p].account()?;
         let is_his = |q: &usize| {
@@ -187,7 +190,8 @@ impl World {
         (0..self.people.len()).find(is_his)
     }
 
-    /// A person goes to a conversation, types a text and says it. That is noted before anything that follows from it.
+    /// Opens a conversation, types a text and submits it. The message is recorded before anything
+    /// that it causes.
     fn types(
         &mut self,
         p: usize,
@@ -212,7 +216,7 @@ impl World {
                 person.habits.said += 1;
                 person.says(ticket, text.to_owned(), room, words);
             }
-            // He was put out, so nothing is said: the text stays in the box.
+            // The user was kicked, so nothing is sent and the text stays in the composer.
             None => {
                 person.habits.drafts.insert(conv, text.to_owned());
                 if words == Words::Own {
@@ -224,7 +228,7 @@ impl World {
         self.obey(p)
     }
 
-    /// A person may leave a text half typed, goes to another conversation, and looks at it.
+    /// Possibly leaves a draft, then switches to another conversation and looks at it.
     fn looks_around(
         &mut self,
         p: usize,
@@ -261,7 +265,7 @@ impl World {
         self.see(p, Input::Action(Action::SetDraft(text)))
     }
 
-    /// A person does something with its face.
+    /// Gives the front end an input from the user.
     fn see(&mut self, p: usize, input: Input) -> Result<(), String> {
         let now = self.time;
         self.people[p].face.act(now, input);

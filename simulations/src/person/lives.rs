@@ -1,4 +1,4 @@
-//! The lives of a client: what it writes down, how it dies, and what it begins again with.
+//! Client crashes: the journal, what a crash loses, and the restart.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use crate::luck::Stream;
 use crate::world::{Action, World};
 
 impl World {
-    /// A client writes something down; it takes its time.
+    /// Starts a journal write, which takes a random time.
     pub(super) fn write_down(&mut self, p: usize, batch: u64, notes: Vec<Note>) {
         self.people[p].writing.push((batch, notes));
         let micros = 100 + self.luck.of(Stream::Client(p)).below(5000);
@@ -20,7 +20,7 @@ impl World {
         self.later(micros, Action::Kept { person: p, life, batch });
     }
 
-    /// What a client wrote down up to that batch is on its disk.
+    /// Completes a client's journal writes up to this batch.
     pub(crate) fn on_kept(&mut self, p: usize, life: u64, batch: u64) -> Result<(), String> {
         let person = &mut self.people[p];
         if person.lives != life || !person.running {
@@ -37,7 +37,8 @@ impl World {
         self.drive(p, Some(Input::Kept(batch)))
     }
 
-    /// A client dies. If its program was not told how something ended, that is judged by what is written.
+    /// Crashes a client. A message whose outcome the program never learned is judged by the
+    /// journal.
     pub(crate) fn person_dies(&mut self, p: usize, loses: Loses) {
         let person = &mut self.people[p];
         person.running = false;
@@ -67,7 +68,8 @@ impl World {
             let settled =
                 said.refused.is_some() || said.put_out || said.level == Some(Level::Replicated);
             if let Some(ticket) = kept.get(&said.text) {
-                // The next life is told of it anew, since it may not be written down yet that it is done.
+                // The restarted client reports it again, because its completion may not be in the
+                // journal yet.
                 said.level = None;
                 person.said.insert(*ticket, said);
                 continue;
@@ -87,7 +89,7 @@ impl World {
         self.note_dids(p);
     }
 
-    /// A client begins again, with what it had written down.
+    /// Restarts a client from its journal.
     pub(crate) fn person_returns(&mut self, p: usize) -> Result<(), String> {
         let seed = self.luck.of(Stream::Client(p)).bits();
         let session = self.new_session(p);

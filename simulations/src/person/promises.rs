@@ -1,4 +1,5 @@
-//! What holds once all agree: people's messages are there, once, and what they were told is true.
+//! The guarantees after convergence: each user's messages are stored exactly once, and what they
+//! received is accurate.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ use crate::strike::clones::Kept;
 use crate::world::World;
 
 impl World {
-    /// Whether people still wait for something, in words.
+    /// Describes what a user is still waiting for, if anything.
     pub(crate) fn people_differ(&self) -> Option<String> {
         let Some(waiting) = self.people.iter().find(|person| !person.is_settled()) else {
             return self.people.iter().find_map(|person| self.lacks(person));
@@ -25,7 +26,7 @@ impl World {
         ))
     }
 
-    /// What people said is there, once; what they were told is what is there.
+    /// Checks that every sent message is stored exactly once and matches its answers.
     pub(crate) fn check_people(&self) -> Result<(), String> {
         for person in &self.people {
             for said in person.said.values().chain(&person.past) {
@@ -68,8 +69,8 @@ impl World {
         let lines = disk.timeline(room);
         let times = lines.iter().filter(|e| e.event.identity() == Some(identity)).count();
         let due = usize::from(mid.unix_ms() > disk.floor_ms(room));
-        // A message that is called replicated is not said again by its sender. One that was only stored is not taken
-        // again from somebody who was put out: the history knows whether that disk was lost.
+        // A sender doesn't resend a message reported as replicated. A message that was only stored
+        // isn't accepted again from a kicked user. The history knows whether that disk was lost.
         let gone = match said.level {
             Some(Level::Replicated) => self.of_twins().get(&(room, mid)) == Some(&Kept::Wiped),
             _ => said.put_out,
@@ -80,10 +81,10 @@ impl World {
         Ok(())
     }
 
-    /// What a person who is in a room was not told of it, or was told wrongly, in words.
+    /// Describes the messages that a room's member missed or wrongly received.
     fn lacks(&self, person: &Person) -> Option<String> {
         let disk = &self.servers[0].disk;
-        // People are put out of the busy room, so they may miss something there.
+        // Users are kicked from the busy room, so they may miss messages there.
         person.opened.iter().filter(|room| *room != BUSY_ROOM).find_map(|room| {
             let id = RoomId::public(room);
             let there: BTreeSet<Identity> =
@@ -96,12 +97,12 @@ impl World {
                 .flat_map(|t| t.keys().copied())
                 .filter(|identity| identity.mid.unix_ms() > floor_ms)
                 .collect();
-            // Somebody who began again hears what was said since. A line that was only stored, on a disk that was lost,
-            // is gone if its sender is.
+            // A restarted client only receives what was sent since. A message that was only stored
+            // on a lost disk is gone if its sender is too.
             let twins = self.of_twins();
             let made = |identity: &Identity| twins.get(&(identity.room, identity.mid)).copied();
-            // Somebody who heard one run of a cloned machine believes that he has heard what the other one said, too.
-            // And a line that came with the opening of its room is not told again.
+            // A client that heard one run of a cloned machine believes that it has the other's
+            // messages too. And a message that came with opening its room is not delivered again.
             let is_due = |id: &&Identity| made(id).is_none() && !person.habits.read.contains(*id);
             let missed = there.difference(&told).filter(is_due).count();
             let missed = if person.lives == 0 { missed } else { 0 };

@@ -1,8 +1,9 @@
-//! What people are shown, compared with what they may see: at any look, and once all agree.
+//! Checks what the front ends show, both whenever a user looks and after convergence.
 //!
-//! Other checks show that all who are in a room are told the same, and that it is on the disks (see `lacks`, and the
-//! history). What remains is that each face shows what its client was told. So all who have a room in front or open see
-//! the same last lines of it.
+//! Other checks establish that all members of a room receive the same messages and that those are
+//! on the disks (see `delivery_mismatch` and the history). What remains is that each front end
+//! shows what its client received. Together, these mean that everyone with a room open sees the
+//! same recent messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,12 +24,12 @@ use super::habits::NO_LINES;
 use super::promises::text_of;
 use crate::world::World;
 
-/// What somebody sees at a short look.
+/// The viewport of a quick look.
 const GLANCE: Viewport = Viewport::new(8, None);
-/// How many of the last lines are compared in the end.
+/// The viewport for the final comparison.
 const LAST: Viewport = Viewport::new(50, None);
 
-/// The lines of a screen that have a place on the servers.
+/// The entries of a snapshot that have a position on the servers.
 #[derive(Default)]
 struct Sight {
     first: Option<Key>,
@@ -36,14 +37,14 @@ struct Sight {
 }
 
 impl Person {
-    /// Whether something it said was refused, at first or when it was said again.
+    /// Whether a message of this user was refused, initially or when it was resent.
     fn was_refused(&self, text: &str) -> bool {
         let is_refused = |said: &super::Said| said.refused.is_some() || said.put_out;
         self.said.values().chain(&self.past).any(|said| said.text == text && is_refused(said))
     }
 }
 
-/// Whether a face has asked for the lines of a room.
+/// Whether an output is a request to open a room.
 fn opens_a_room(output: &Output) -> bool {
     match output {
         Output::Net(client::Output::Request(_, Request::Open(_))) => true,
@@ -54,11 +55,11 @@ fn opens_a_room(output: &Output) -> bool {
     }
 }
 
-/// Of each conversation its name, what is unread, and what calls.
+/// Each conversation's name, unread count and mention count.
 type Counts = BTreeMap<ConversationId, (String, (u8, u8))>;
 
 impl World {
-    /// A person looks at what is in front of it. Gives the last line there.
+    /// Checks a user's active conversation and returns its last entry.
     pub(super) fn look(&self, p: usize) -> Result<Option<EntryId>, String> {
         let Some(view) = self.people[p].face.view() else { return Ok(None) };
         let Some(front) = view.snapshot(&GLANCE).active else { return Ok(None) };
@@ -66,8 +67,8 @@ impl World {
         Ok(front.entries.last().map(|line| line.id))
     }
 
-    /// Lines stand in the order of their places, each once, and were said there. The box has what was typed there, and
-    /// nothing that was typed elsewhere.
+    /// Checks that the entries are in key order, appear once, and were sent to this room, and that
+    /// the composer holds this conversation's draft and no other.
     fn sight_of(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<Sight, String> {
         let (person, room) = (&self.people[p], self.room_of(p, front.id));
         let wrong = |line: &TimelineEntry, what: &str| {
@@ -100,12 +101,12 @@ impl World {
         Ok(sight)
     }
 
-    /// Whether a message is older than what its room keeps, or once kept.
+    /// Whether a message is below a retention cutoff that its room has or once had.
     fn is_let_go(&self, room: RoomId, mid: Mid) -> bool {
         self.servers.iter().any(|server| mid.unix_ms() <= server.highest_floor_ms(room))
     }
 
-    /// Everybody goes through all conversations once more, now that all agree.
+    /// Checks every conversation of every user after convergence.
     pub(crate) fn check_screens(&self) -> Result<(), String> {
         for (p, person) in self.people.iter().enumerate() {
             let Some(view) = person.face.view().filter(|_| person.running) else { continue };
@@ -122,8 +123,8 @@ impl World {
                 let is_opened_now = outputs.filter(opens_a_room).count() > 0;
                 let Some(front) = view.snapshot(&LAST).active else { continue };
                 let sight = self.sight_of(p, &view, &front)?;
-                // Somebody who was put out of a room and is in it again finds it in his list. Its lines come when he
-                // goes there.
+                // A user who was kicked and has rejoined finds the room in their list. Its messages
+                // load when they open it.
                 if !is_opened_now {
                     self.check_told(p, &front, &sight)?;
                     self.check_topic(p, &view, &front)?;
@@ -134,7 +135,8 @@ impl World {
         self.check_unsaid()
     }
 
-    /// A room shows all that was told of it since it was opened, as far down as its first line.
+    /// Checks that a room shows everything received since it was opened, back to the first visible
+    /// entry.
     fn check_told(
         &self,
         p: usize,
@@ -144,7 +146,8 @@ impl World {
         let ConversationId::Room(room) = front.id else { return Ok(()) };
         let told = self.people[p].habits.told.get(&room).into_iter().flatten();
         let is_due = |key: &Key| sight.first.is_none_or(|first| first < *key);
-        // A message that was accepted twice may since have moved to an earlier key, above the first line.
+        // A message that was accepted twice may since have moved to an earlier key, above the first
+        // entry.
         let has_moved_out = |message: &Identity| {
             let keys = self.servers.iter().filter_map(|server| server.disk.keys.get(message));
             keys.flatten().any(|key| sight.first.is_some_and(|first| *key < first))
@@ -162,9 +165,10 @@ impl World {
         }
     }
 
-    /// If nobody has set the topic since, somebody who sees the line that set it sees that topic above the lines.
+    /// Checks that a user who sees the entry that set the current topic also sees that topic in the
+    /// header.
     fn check_topic(&self, p: usize, view: &View, front: &ActiveConversation) -> Result<(), String> {
-        // Somebody who is out of a room is told nothing of it.
+        // A user who is out of a room gets no updates about it.
         let (ConversationId::Room(room), None) = (front.id, &front.read_only_reason) else {
             return Ok(());
         };
@@ -175,7 +179,7 @@ impl World {
         let happened = front.entries.iter().filter(|line| line.kind == EntryKind::Event);
         let happened: BTreeSet<Key> =
             happened.filter_map(|line| Some(view.place(line.id)?.0)).collect();
-        // A topic that was only on a disk that lost it is set on no server.
+        // A topic that was only on a lost disk is not set on any server.
         let is_there = |key: &Key| {
             let event = key.event();
             let entries = disk.logs().get(&event.log).map_or(&[][..], Vec::as_slice);
@@ -191,7 +195,8 @@ impl World {
         Ok(())
     }
 
-    /// Nothing is on its way any more: lines that were said are safe, and all others are marked.
+    /// Checks that nothing is pending: posted messages are replicated, and all others are marked as
+    /// failed.
     fn check_states(
         &self,
         p: usize,
@@ -204,7 +209,8 @@ impl World {
             let was_refused = person.was_refused(&text);
             let is_right = match (&line.delivery, view.place(line.id)) {
                 (DeliveryState::Rejected(_) | DeliveryState::Unconfirmed(_), _) => was_refused,
-                // It was there and then refused, or its room no longer keeps it: nobody tells of it any more.
+                // It was stored and then refused, or it has expired. Either way its state is no
+                // longer updated.
                 (_, Some((_, mid))) => {
                     was_refused || mid.is_some_and(|mid| self.is_let_go(room, mid))
                 }
@@ -220,7 +226,7 @@ impl World {
         Ok(())
     }
 
-    /// What was typed and not said is on no disk.
+    /// Checks that no unsent draft is on a disk.
     fn check_unsaid(&self) -> Result<(), String> {
         let mut unsaid: BTreeMap<&str, usize> = BTreeMap::new();
         for (p, person) in self.people.iter().enumerate() {
@@ -240,8 +246,8 @@ impl World {
         Ok(())
     }
 
-    /// Two devices of one account that disagree on how much is new, in words. If no server counts, each counts what it
-    /// heard itself.
+    /// Describes two devices of one account that disagree on unread counts. If no server tracks
+    /// them, each device counts only what it received itself.
     pub(crate) fn counts_differ(&self) -> Option<String> {
         let pairs = (0..self.people.len()).flat_map(|q| (0..q).map(move |p| (p, q)));
         for (p, q) in pairs {
@@ -262,17 +268,17 @@ impl World {
         None
     }
 
-    /// Lines and calls that are new in each conversation of a person whose server counts them.
+    /// The unread and mention counts of each conversation, if the user's server tracks them.
     fn counts(&self, p: usize) -> Option<Counts> {
         let person = &self.people[p];
         let mut view = person.face.view().filter(|_| person.habits.is_followed)?.clone();
-        // Nothing is new where somebody looks.
+        // A visible conversation has no unread messages.
         view.handle(self.time, Input::Visibility(Visibility::Hidden));
         let list = view.snapshot(&NO_LINES).conversations.into_iter();
         Some(list.map(|entry| (entry.id, (entry.name, (entry.unread, entry.mentions)))).collect())
     }
 
-    /// The room under which a conversation of a person is kept.
+    /// The room that stores one of a user's conversations.
     fn room_of(&self, p: usize, conv: ConversationId) -> RoomId {
         match conv {
             ConversationId::Room(room) => room,

@@ -1,4 +1,5 @@
-//! What a person's program is told by its client, and the promises that can be judged at once.
+//! Handles the events that a user's program receives from its client, and checks the guarantees
+//! that apply immediately.
 
 use chatty_core::client::{Answer, ClientEvent, MessageState, Ticket};
 use chatty_core::event::Body;
@@ -10,7 +11,7 @@ use crate::history::Did;
 use crate::record;
 
 impl Person {
-    /// What the program is told; `Err` names the promise that was broken.
+    /// Handles an event. `Err` describes the violated guarantee.
     pub(super) fn on_event(&mut self, event: ClientEvent) -> Result<(), String> {
         match event {
             ClientEvent::Line { line, late } => {
@@ -34,7 +35,7 @@ impl Person {
                         self.dids.push(record::failed(ticket, &failure));
                     }
                 }
-                // In the turmoil there may be no server for longer than a request waits.
+                // During faults, there may be no server for longer than a request's timeout.
                 self.opens.remove(&ticket);
                 self.reads.remove(&ticket);
                 Ok(())
@@ -86,7 +87,8 @@ impl Person {
         Ok(())
     }
 
-    /// He is out of the room. If his message was stored before, his program is not told.
+    /// Records a refusal because the user was kicked. If the message was stored earlier, the
+    /// program is not told.
     pub(super) fn on_put_out(&mut self, request: RequestId) {
         let Some(mid) = self.sends.get(&request) else { return };
         let said = self.said.values_mut().filter(|said| said.mid == Some(*mid));
@@ -100,7 +102,7 @@ impl Person {
                     Some(room) => {
                         self.opened.insert(room);
                     }
-                    // Its face asked.
+                    // The front end made this request.
                     None => self.habits.opened(&opened),
                 }
                 let (room, since) = (opened.room.id, opened.room.since);

@@ -1,4 +1,4 @@
-//! `chatty-simulations scale` and `gates`: from the command line.
+//! The subcommands `scale` and `gates`.
 
 use std::num::NonZeroU8;
 use std::path::PathBuf;
@@ -16,14 +16,14 @@ use super::memory::Growth;
 use super::page::{self, Page};
 use super::{Setting, measure};
 
-/// Sizes by default.
+/// The default cluster sizes.
 const SIZES: [u16; 6] = [3, 5, 25, 50, 200, 1000];
-/// Feeds, by default; 0 is all.
+/// The default feed counts. 0 means all.
 const FEEDS: [u8; 3] = [0, 2, 1];
-/// How many events pass while memory is measured, by default, and with how many servers.
+/// The default number of events and the default cluster sizes for the memory measurement.
 const EVENTS: u64 = 1_000_000;
 const MEMORY: [u16; 2] = [3, 50];
-/// Sizes by default for runs in which more and more is said.
+/// The default cluster sizes for the runs with higher message rates.
 const BUSY: [u16; 3] = [25, 50, 200];
 
 /// What the command line says.
@@ -66,7 +66,7 @@ pub struct Command {
 }
 
 impl Command {
-    /// Without any option.
+    /// The command without any options.
     pub fn whole() -> Self {
         Self {
             servers: SIZES.into(),
@@ -82,7 +82,8 @@ impl Command {
         }
     }
 
-    /// Measures what is not kept, prints a line for each result as it comes, and writes the page if that is asked for.
+    /// Measures whatever has no saved result, prints each result as it arrives, and writes the
+    /// report if requested.
     pub fn run(&self) -> ExitCode {
         if self.crowd {
             return crowd::run();
@@ -132,7 +133,7 @@ impl Command {
         Ok(())
     }
 
-    /// What is kept of the same code.
+    /// Loads the saved results that came from the same code.
     fn begin(&self) -> Result<Kept, String> {
         let Some(folder) = &self.write else { return Ok(Kept::default()) };
         let fingerprints = Fingerprints::measure()?;
@@ -154,20 +155,20 @@ impl Command {
         kept.write(folder).map_err(|error| format!("{}: {error}", folder.display()))
     }
 
-    /// Servers whose memory is to be measured, and after how many events.
+    /// The cluster sizes and event counts for the memory measurement.
     pub fn growths(&self) -> impl Iterator<Item = (usize, u64)> {
         let servers = self.memory.iter().filter(|_| self.events > 0);
         servers.map(|servers| (usize::from(*servers), self.events))
     }
 
-    /// What is to be measured.
+    /// The settings to measure.
     pub fn settings(&self) -> Vec<Setting> {
         let mut settings = Vec::new();
         for servers in self.servers.iter().copied().map(usize::from) {
             for feeds in
                 self.feeds.iter().map(|n| NonZeroU8::new(*n).map_or(Feeds::All, Feeds::Some))
             {
-                // If everybody is linked to everybody, it matters how they begin.
+                // In a full mesh, the initial state matters.
                 let known = servers <= MESH_MAX && feeds != Feeds::All;
                 let starts: &[Start] =
                     if known { &[Start::Flooded, Start::Pruned] } else { &[Start::Flooded] };
@@ -184,13 +185,14 @@ impl Command {
         settings
     }
 
-    /// Without faults, for some hundred events; one costs 15,000 steps with 1,000 servers.
+    /// A fault-free setting with a few hundred events. One event costs 15,000 steps with 1,000
+    /// servers.
     fn calm(&self, servers: usize, feeds: Feeds, start: Start) -> Setting {
         let length = Duration::from_secs(if servers <= MESH_MAX { 30 } else { 10 });
         Setting { length, ..Setting::calm(servers, feeds, start, self.seed) }
     }
 
-    /// Servers that begin as real ones do and say 10 and 50 times as much.
+    /// Settings with the real initial state, at 10 and 50 times the usual message rate.
     fn rates(&self, servers: usize) -> [Setting; 2] {
         let start = if servers <= MESH_MAX { Start::Pruned } else { Start::Flooded };
         let calm = Setting::calm(servers, Feeds::DEFAULT, start, self.seed);
@@ -201,7 +203,7 @@ impl Command {
     }
 }
 
-/// Prints how long something took.
+/// Runs a closure and prints how long it took.
 #[expect(clippy::disallowed_methods, reason = "measures the run itself, outside every world")]
 fn timed<T>(what: impl FnOnce() -> T) -> T {
     let began = Instant::now();
@@ -210,7 +212,7 @@ fn timed<T>(what: impl FnOnce() -> T) -> T {
     done
 }
 
-/// Runs every gate and prints what it found. Fails if one is broken.
+/// Runs every gate and prints its result. Fails if any gate fails.
 pub fn gates() -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     println!("| gate | rule | found | |");

@@ -1,8 +1,9 @@
-//! What it costs if many clients lose their server at once, each a member of ten rooms of fifty people: the other
-//! servers tell each of them its list of rooms and the people of each anew.
+//! Measures the cost when many clients lose their server at once, each a member of ten rooms of
+//! fifty users. The other servers must resend each client's room list and member lists.
 //!
-//! Three whole servers in virtual time, each with all rooms on its disk. The clients ask the same as those of `chatty
-//! bench --crowd`. What they are told is counted as it travels, without their pings.
+//! Three complete servers run in virtual time, each with all rooms on its disk. The clients make
+//! the same requests as those of `chatty bench --crowd`. What they receive is counted in wire
+//! bytes, excluding pings.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -19,47 +20,48 @@ use chatty_core::time::{Hlc, Time};
 use chatty_core::token::Token;
 use chatty_core::vector::Vector;
 
-/// How many clients: the first few show what one costs, and the many must not cost more.
+/// The client counts. The smaller one sets the cost per client, which the larger one must not
+/// exceed.
 const SIZES: [usize; 2] = [2000, 20_000];
-/// Up to this factor nothing costs more: names and numbers grow by a digit.
+/// The tolerated cost ratio, since names and numbers get one digit longer.
 const SLACK: f64 = 1.02;
-/// Rooms of each client.
+/// Rooms per client.
 const ROOMS: usize = 10;
-/// People of each room.
+/// Members per room.
 const PEOPLE: usize = 50;
-/// Lines said in each room.
+/// Messages per room.
 const LINES: usize = 5;
-/// Events that are written at once.
+/// Events per write.
 const BATCH: usize = 1000;
-/// A turn of every server's loop.
+/// One iteration of every server's loop.
 const TURN: Duration = Duration::from_millis(10);
-/// Servers that start are ready within this.
+/// The timeout for the servers to become ready.
 const READY_MAX: Duration = Duration::from_secs(10);
-/// The clients of the dead server come to the others within this, one after the other.
+/// The dead server's clients reconnect evenly over this period.
 const COMING: Duration = Duration::from_secs(2);
-/// For this long after that, what they are told is counted.
+/// How long traffic is counted after that.
 const AFTER: Duration = Duration::from_secs(3);
 
-/// What they cost.
+/// The cost of a failover.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Cost {
-    /// How many clients.
+    /// The number of clients.
     pub clients: usize,
-    /// Items told to each, on average.
+    /// The mean number of items sent to each client.
     pub items: f64,
     /// Their bytes.
     pub bytes: f64,
-    /// Bytes that the servers told each other, for each.
+    /// The bytes between servers, per client.
     pub between: f64,
-    /// When the last one had everything, after the server's death. Nothing waits for a processor here.
+    /// The time from the crash until the last client had everything. CPU time is not simulated.
     pub last: Duration,
 }
 
 impl Cost {
-    /// Kills the server of this many clients, a multiple of 50.
+    /// Kills a server with this many clients, a multiple of 50.
     ///
     /// # Errors
-    /// Somebody was not told everything.
+    /// A client did not receive everything.
     pub fn measure(clients: usize) -> Result<Self, String> {
         let mut stage = Stage::new(clients);
         stage.begin()?;
@@ -82,10 +84,10 @@ impl Cost {
         Ok(Self { clients, items: each(items), bytes: each(bytes), between: each(between), last })
     }
 
-    /// Whether each of many clients costs no more than each of these few.
+    /// Checks that the cost per client in `many` doesn't exceed this one.
     ///
     /// # Errors
-    /// What costs more.
+    /// A description of the cost that grew.
     pub fn holds_for(&self, many: &Self) -> Result<(), String> {
         let costs = [
             ("items", self.items, many.items),
@@ -110,7 +112,7 @@ impl Cost {
     }
 }
 
-/// Measures few and many clients, and fails if each of the many costs more.
+/// Measures both client counts, and fails if the larger one costs more per client.
 #[expect(clippy::disallowed_methods, reason = "measures the run itself, outside every world")]
 pub fn run() -> ExitCode {
     println!(
@@ -141,8 +143,8 @@ fn millis(duration: Duration) -> usize {
     usize::try_from(duration.as_millis()).unwrap_or(usize::MAX)
 }
 
-/// The rooms of a client, by number. Each has `PEOPLE` members. In the first one a group is among itself; in the others
-/// everybody meets people of other groups.
+/// The room numbers of a client. Each room has `ROOM_MEMBERS` members. The first holds exactly one
+/// group, and the others mix groups.
 fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
     let (group, seat) = (client / PEOPLE, client % PEOPLE);
     std::array::from_fn(|nth| nth * groups + (group + nth * seat) % groups)
@@ -156,7 +158,7 @@ fn account(client: usize) -> AccountId {
     AccountId::new(client as u128 + 1)
 }
 
-/// A disk with all rooms, their members, and their lines, as a server wrote it that is gone.
+/// A disk with all rooms, members and messages, as written by a server that no longer exists.
 fn written(clients: usize) -> Disk {
     let groups = clients / PEOPLE;
     let mut bodies: Vec<(RoomId, AccountId, Body)> = Vec::new();
@@ -193,13 +195,13 @@ fn written(clients: usize) -> Disk {
     disk
 }
 
-/// What a client was told by its new server.
+/// What a client has received from its new server.
 #[derive(Clone, Copy, Debug, Default)]
 struct Heard {
     answers: usize,
     /// Rooms in its list.
     listed: usize,
-    /// Rooms with all their people.
+    /// Rooms with a complete member list.
     full: usize,
 }
 
@@ -207,14 +209,14 @@ struct Heard {
 struct Stage {
     clients: usize,
     servers: Servers,
-    /// What the disks held at first: all clients have seen it.
+    /// The initial contents of the disks, which all clients have seen.
     seen: Vector,
-    /// By client, which is also the number of its session.
+    /// Indexed by client, which is also its session ID.
     heard: Vec<Heard>,
-    /// Items that were told, and their bytes.
+    /// The items sent to clients, and their bytes.
     items: usize,
     bytes: usize,
-    /// When somebody last had everything.
+    /// When the latest client finished.
     last: Time,
     wrong: Vec<String>,
 }
@@ -225,7 +227,7 @@ impl Stage {
         let config = |n| {
             let mut config = kit::config(n, 3);
             config.limits.sessions = config.limits.sessions.max(clients);
-            // Nobody is asked to move on to a server with fewer clients.
+            // Disable rebalancing.
             config.timing.settled = Duration::ZERO;
             config
         };
@@ -245,7 +247,7 @@ impl Stage {
         self.servers.now.time
     }
 
-    /// Links the servers, and has everybody at the first of them.
+    /// Links the servers and attaches every client to the first.
     fn begin(&mut self) -> Result<(), String> {
         self.servers.link_all();
         let until = self.now() + READY_MAX;
@@ -261,18 +263,18 @@ impl Stage {
                 self.turn();
             }
         }
-        // Until the other servers know all clients.
+        // Run until the other servers know all clients.
         (0..100).for_each(|_| self.turn());
         Ok(())
     }
 
-    /// The first server dies. From here on it is counted.
+    /// Kills the first server and starts counting.
     fn kill(&mut self) {
         self.servers.kill(0);
         (self.items, self.bytes, self.servers.sent_bytes) = (0, 0, 0);
     }
 
-    /// A client comes to a server, with its rooms open.
+    /// Attaches a client to a server, with its rooms open.
     fn come(&mut self, server: usize, client: usize) {
         let config = &self.servers.configs[server];
         let (vector, hlc) = (self.seen.clone(), Hlc::at_ms(WALL_MS));
@@ -297,7 +299,7 @@ impl Stage {
         self.servers.give(server, Input::Request(session, Request::Attach(attach)));
     }
 
-    /// A client asks for its list, and for the people of each room.
+    /// Requests a client's room list and each room's member list.
     fn ask(&mut self, server: usize, session: SessionId) {
         let rooms = rooms_of(session.0 as usize, self.clients / PEOPLE);
         // A room's id is written as its 16 bytes.
@@ -311,7 +313,7 @@ impl Stage {
         }
     }
 
-    /// Whether all clients were told everything.
+    /// Checks that every client received everything.
     fn check(&self) -> Result<(), String> {
         if let Some(wrong) = self.wrong.first() {
             return Err(format!("{wrong}, and {} more", self.wrong.len() - 1));
@@ -328,7 +330,7 @@ impl Stage {
         }
     }
 
-    /// Time passes, and everything that comes of it happens.
+    /// Advances time by one tick and processes all consequences.
     fn turn(&mut self) {
         self.servers.pass(TURN);
         while !self.servers.told.is_empty() {
@@ -355,7 +357,7 @@ impl Stage {
     fn hear(&mut self, server: usize, session: SessionId, item: &Item) {
         let Some(heard) = self.heard.get_mut(session.0 as usize) else { return };
         match item {
-            // At the first server nobody asks anything.
+            // Clients make no requests at the first server.
             Item::Welcome(_) if server > 0 => self.ask(server, session),
             Item::Done(_) => {
                 heard.answers += 1;
@@ -381,7 +383,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_of_many_clients_costs_no_more_than_each_of_a_few() {
+    fn cost_per_client_does_not_grow_with_client_count() {
         let [few, many] = [100, 1000].map(|clients| Cost::measure(clients).unwrap());
         assert_eq!(few.holds_for(&many), Ok(()), "{few:?}, {many:?}");
     }

@@ -1,7 +1,7 @@
-//! What must not get worse: the formulas of the broadcast's cost, held against the real core.
+//! Regression gates: the formulas for the broadcast's cost, checked against the real core.
 //!
-//! Each gate measures and says what it found, also if all is well, so that a table of them is worth reading.
-//! `chatty-simulations gates` runs them all, and so do the tests in `tests/cost.rs`.
+//! Each gate reports its measurement even when it passes, so that the table of results is
+//! informative. `chatty-simulations gates` runs them all, and so do the tests in `tests/cost.rs`.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -11,24 +11,24 @@ use chatty_core::config::{Feeds, Limits, Start, Timing};
 use super::memory::Memory;
 use super::{Cost, Setting, TEXT_BYTES, measure};
 
-/// What was found; `Err` if the rule is broken.
+/// A description of the measurement, as `Err` if the gate fails.
 type Found = Result<String, String>;
 
-/// A rule of cost.
+/// A bound on a cost.
 pub struct Gate {
     /// Its name.
     pub name: &'static str,
-    /// What it holds.
+    /// A description of the bound.
     pub rule: &'static str,
-    /// How many servers it is tried with at every commit.
+    /// The cluster sizes checked on every commit.
     pub few: &'static [usize],
-    /// The same before a release, since it takes longer.
+    /// The slower cluster sizes, checked before a release.
     pub many: &'static [usize],
-    /// Tries it with this many servers.
+    /// Checks the bound with this many servers.
     pub check: fn(usize) -> Found,
 }
 
-/// All of them.
+/// All gates.
 pub const GATES: &[Gate] = &[
     Gate {
         name: "one-feed",
@@ -111,10 +111,10 @@ pub const GATES: &[Gate] = &[
 ];
 
 impl Gate {
-    /// Tries it with each of these numbers of servers.
+    /// Checks the bound with each of these cluster sizes.
     ///
     /// # Errors
-    /// What was found if the rule is broken.
+    /// The measurement that violates it.
     pub fn hold(&self, servers: &[usize]) -> Found {
         let mut found = Vec::new();
         for servers in servers {
@@ -127,7 +127,7 @@ impl Gate {
     }
 }
 
-/// What was found, and whether it is as it should be.
+/// Wraps a measurement as a pass or a failure.
 fn verdict(found: String, is_kept: bool) -> Found {
     if is_kept { Ok(found) } else { Err(found) }
 }
@@ -207,7 +207,7 @@ fn no_repair(servers: usize) -> Found {
     };
     let mut events = 0;
     for (feeds, start) in settings {
-        // With few links a prune may come late: this gate does not wait for the last ones.
+        // With few links, a prune may come late. This gate doesn't wait for the last ones.
         let cost = measure(&Setting::calm(servers, feeds, start, 1))?;
         for traffic in [cost.before, cost.traffic] {
             events += traffic.said;
@@ -227,7 +227,7 @@ fn have_frames(servers: usize) -> Found {
     let cost = measure(&Setting { gap, length, ..calm })?;
     let tick = Timing::default().have_tick;
     let (n, ticks) = (servers as u64, length.div_duration_f64(tick).ceil() as u64 + 1);
-    // Alone at the tick, or together with other frames in its second half.
+    // A `Have` is sent alone at the tick, or with other frames in the tick's second half.
     let (rounds, acks) = (n * (n - 1) * ticks * 2, (n - 1) * cost.traffic.said);
     let (frames, prefixes) = (rounds + acks, rounds * n + acks);
     let (sent, haves) = (cost.traffic.have.frames, cost.traffic.haves);
@@ -239,7 +239,7 @@ fn bytes(servers: usize) -> Found {
     let cost = calm(servers, feeds(2), Start::Flooded)?;
     let Cost { traffic, .. } = &cost;
     let copy = traffic.events.bytes as f64 / traffic.copies as f64;
-    // Seven bytes a frame: length, kind and count.
+    // Each frame has seven bytes of overhead: length, kind and count.
     let have = (traffic.have.bytes - 7 * traffic.have.frames) as f64 / traffic.haves.max(1) as f64;
     let all = cost.per_event(traffic.all.bytes);
     let n = servers as u64;
@@ -249,7 +249,7 @@ fn bytes(servers: usize) -> Found {
     verdict(format!("{copy:.1} a copy, {have:.1} a Have, {all:.0} an event in all"), is_kept)
 }
 
-/// Bounds that are reached soon, so that growth beyond them shows soon.
+/// Small limits, so that growth beyond them shows quickly.
 fn small() -> Limits {
     Limits {
         tail_events: 64,
@@ -261,7 +261,7 @@ fn small() -> Limits {
 }
 
 fn memory(servers: usize) -> Found {
-    // The more servers, the later all bounds are full.
+    // With more servers, it takes longer to reach all limits.
     let (soon, late) = if servers == 3 { (10_000, 100_000) } else { (15_000, 30_000) };
     let mut memory = Memory::new(servers, Feeds::DEFAULT, small()).with_people();
     memory.talk(soon);
@@ -278,7 +278,7 @@ fn most(sizes: &[usize]) -> usize {
     sizes.iter().copied().max().unwrap_or(0)
 }
 
-/// The size of the largest server after something has happened this often, and after `late` more times.
+/// The size of the largest server after `soon` repetitions of an action, and after `late` more.
 fn grown(
     servers: usize,
     [soon, late]: [u64; 2],

@@ -1,16 +1,16 @@
-//! Who is linked to whom: everybody up to [`MESH_MAX`] servers, a random graph of [`DEGREE`] links a
-//! server past that.
+//! The link topology: a full mesh up to [`MESH_MAX`] servers, and beyond that a random graph with
+//! [`DEGREE`] links per server.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use chatty_core::rng::Rng;
 
-/// Most servers of a full mesh.
+/// The largest full mesh.
 pub const MESH_MAX: usize = 64;
-/// Links of each server in a larger cluster.
+/// The links per server in a larger cluster.
 pub const DEGREE: usize = 8;
 
-/// For each server the servers it is linked to, in order.
+/// Each server's neighbours, in order.
 pub fn links(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
     if servers <= MESH_MAX {
         return (0..servers).map(|a| (0..servers).filter(|b| *b != a).collect()).collect();
@@ -23,8 +23,8 @@ pub fn links(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
     }
 }
 
-/// A ring in which everybody knows the next four on both sides, with the ends of its links swapped
-/// in pairs until nothing is left of the ring: all graphs of this degree come about.
+/// Starts from a ring in which each server links to the next four on both sides, and swaps the ends
+/// of random pairs of links until the ring is gone. Any graph of this degree can result.
 fn shuffled(servers: usize, rng: &mut Rng) -> Vec<BTreeSet<usize>> {
     let mut graph = vec![BTreeSet::new(); servers];
     let mut edges: Vec<(usize, usize)> = Vec::new();
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn large_ones_have_eight_links_a_server_both_ways_and_reach_everybody() {
+    fn large_clusters_are_connected_with_degree_eight() {
         for servers in [65, 200, 1000] {
             let graph = links(servers, &mut Rng::new(7));
             for (a, links) in graph.iter().enumerate() {

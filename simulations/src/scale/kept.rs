@@ -1,9 +1,9 @@
-//! Results that are kept: one line for each, written as soon as it is there, so that a command that is
-//! killed goes on where it was, and the page can be written again without measuring anything.
+//! Saved results, one line each, written as they arrive. A killed command can then resume, and the
+//! report can be regenerated without measuring.
 //!
-//! All of it is virtual and repeats exactly, so a result stays good as long as the core and the network around it are
-//! the same. To find out whether they are, small [`Fingerprints`] are measured at each start. Results with other
-//! fingerprints are not used.
+//! The simulation is deterministic, so a result stays valid while the core and the simulated
+//! network are unchanged. Small [`Fingerprints`] are measured at each start to detect changes.
+//! Results with other fingerprints are discarded.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -17,21 +17,21 @@ use serde::{Deserialize, Serialize};
 use super::memory::{Growth, Memory};
 use super::{Cost, Setting, measure};
 
-/// The file, beside the page.
+/// The results file, next to the report.
 pub const FILE: &str = "scale.jsonl";
 
-/// A line of it.
+/// One line of the file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Line {
-    /// Fingerprints of the code that measured all that follows.
+    /// The fingerprints of the code that measured the following lines.
     Fingerprints(Fingerprints),
     Cost(Cost),
     Growth(Growth),
 }
 
-/// A short summary of what a mesh, a graph of few links and whole servers do: some deaths in each network, some talk in
-/// the servers. Other code gives another summary.
+/// Hashes of short runs: a mesh and a sparse graph with some crashes, and complete servers with
+/// some messages. Different code gives different hashes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fingerprints {
     /// For [`Cost`]s.
@@ -40,7 +40,7 @@ pub struct Fingerprints {
     servers: String,
 }
 
-/// Everything that was measured so far.
+/// All results so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Kept {
     fingerprints: Fingerprints,
@@ -49,7 +49,7 @@ pub struct Kept {
 }
 
 impl Kept {
-    /// Drops the results that came from other code than this.
+    /// Drops the results that came from code with other fingerprints.
     #[must_use]
     pub fn of(mut self, fingerprints: Fingerprints) -> Self {
         if self.fingerprints.network != fingerprints.network {
@@ -61,10 +61,10 @@ impl Kept {
         Self { fingerprints, ..self }
     }
 
-    /// What that folder has.
+    /// Reads the results in this folder.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// The file cannot be read.
     pub fn read(folder: &Path) -> io::Result<Self> {
         let mut kept = Self::default();
         for line in fs::read_to_string(folder.join(FILE))?.lines() {
@@ -77,10 +77,10 @@ impl Kept {
         Ok(kept)
     }
 
-    /// Puts it there, at once or not at all.
+    /// Writes the results to this folder atomically.
     ///
     /// # Errors
-    /// The disk's.
+    /// An I/O error.
     pub fn write(&self, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(folder)?;
         let costs = self.costs.iter().cloned().map(Line::Cost);
@@ -108,7 +108,7 @@ impl Kept {
         self.growths.iter().find(|growth| (growth.servers, growth.events) == (servers, events))
     }
 
-    /// Adds a result; the order is that of the page.
+    /// Adds a result, keeping the report's order.
     pub fn add_cost(&mut self, cost: Cost) {
         self.costs.retain(|other| other.setting != cost.setting);
         self.costs.push(cost);
@@ -122,12 +122,12 @@ impl Kept {
         self.growths.sort_by_key(|growth| growth.servers);
     }
 
-    /// All costs, as they stand on the page.
+    /// All costs, in the report's order.
     pub fn costs(&self) -> &[Cost] {
         &self.costs
     }
 
-    /// How memory grew.
+    /// All memory measurements.
     pub fn growths(&self) -> &[Growth] {
         &self.growths
     }
@@ -140,10 +140,10 @@ fn order(setting: &Setting) -> impl Ord + use<> {
 }
 
 impl Fingerprints {
-    /// The fingerprints of this code.
+    /// Measures the fingerprints of the current code.
     ///
     /// # Errors
-    /// Not even that much works.
+    /// One of the short runs fails.
     pub fn measure() -> Result<Self, String> {
         let one = Feeds::Some(NonZeroU8::MIN);
         let (seconds, gap) = (Duration::from_secs, Duration::from_secs(10));
@@ -160,7 +160,7 @@ impl Fingerprints {
     }
 }
 
-/// FNV-1a: nobody would forge it.
+/// FNV-1a, which is enough because nobody would forge it.
 fn hash(text: &str) -> String {
     let hash = text.bytes().fold(0xcbf2_9ce4_8422_2325, |hash: u64, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -168,7 +168,7 @@ fn hash(text: &str) -> String {
     format!("{hash:016x}")
 }
 
-/// Feeds as a number; 0 is all.
+/// Serializes feeds as a number. 0 means all.
 pub(super) mod feeds {
     use super::{Feeds, NonZeroU8};
     use serde::{Deserialize, Deserializer, Serializer};
@@ -186,7 +186,7 @@ pub(super) mod feeds {
     }
 }
 
-/// How servers begin, in a word.
+/// Serializes the initial mesh state as a word.
 pub(super) mod start {
     use super::Start;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
@@ -208,7 +208,7 @@ pub(super) mod start {
     }
 }
 
-/// A time as microseconds.
+/// Serializes a duration as microseconds.
 pub(super) mod micros {
     use super::Duration;
     use serde::{Deserialize, Deserializer, Serializer};
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_kept_is_read_again() {
+    fn saved_results_round_trip() {
         let folder = folder("again");
         let mut kept = Kept::default().of(prints("abc", "def"));
         kept.add_cost(cost(3, Feeds::DEFAULT, 0));
@@ -256,7 +256,7 @@ mod tests {
         assert_eq!(read.cost(&kept.costs()[1].setting), Some(&kept.costs()[1]));
         assert!(read.growth(3, 10).is_some() && read.growth(3, 11).is_none());
         fs::remove_dir_all(folder).unwrap();
-        // Of other code nothing is taken.
+        // Results from other code are dropped.
         let other = |network, servers| {
             let kept = kept.clone().of(prints(network, servers));
             (kept.costs().len(), kept.growths().len())
@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn results_stand_by_size_and_feeds_whenever_they_came_and_the_newest_counts() {
+    fn results_are_sorted_and_newest_replaces_older() {
         let mut kept = Kept::default();
         let one = Feeds::Some(NonZeroU8::MIN);
         for (servers, feeds) in [(4, one), (3, one), (4, Feeds::All), (3, Feeds::All), (4, one)] {

@@ -1,10 +1,12 @@
-//! What a whole server holds while events pass: broadcast, rooms, sessions, all of it.
+//! Measures the memory of a complete server (broadcast, rooms and sessions) as events pass through
+//! it.
 //!
-//! Servers in a full mesh, with one person at each, all in one room. Everybody talks, and may go and come again, as may
-//! links and servers. The disks forget what they take, unless servers are to start again, so what is left is the core.
-//! Its size is the number of bytes that its `Hash` goes through. That is derived for every part of a
-//! [`Replica`](chatty_core::replica::Replica), so no map or queue can be forgotten. What is behind an `Arc` counts in
-//! every server that holds it. What allocators add is not in it.
+//! The servers form a full mesh with one user each, all in one room. Every user sends messages.
+//! Users, links and servers can also go away and return. The disks discard their writes unless
+//! servers are to restart, so only the core is measured. Its size is the number of bytes that its
+//! `Hash` consumes. That is derived for every part of a [`Replica`](chatty_core::replica::Replica),
+//! so no map or queue can be missed. Data behind an `Arc` counts for every server that holds it.
+//! Allocator overhead is not included.
 
 use std::hash::{Hash, Hasher};
 use std::time::Duration;
@@ -20,16 +22,16 @@ use chatty_core::session::{
 use chatty_core::time::Hlc;
 use serde::{Deserialize, Serialize};
 
-/// A turn of every server's loop.
+/// One iteration of every server's loop.
 const TURN: Duration = Duration::from_millis(20);
-/// Messages of each person in a turn.
+/// Messages per user and tick.
 const BURST: u64 = 40;
 const ROOM: &str = "scale";
 
-/// How many times the servers' sizes are taken.
+/// How many times the servers' sizes are sampled.
 const POINTS: u64 = 10;
 
-/// Counts what is hashed.
+/// A hasher that counts bytes.
 struct Bytes(usize);
 
 impl Hasher for Bytes {
@@ -41,21 +43,21 @@ impl Hasher for Bytes {
     }
 }
 
-/// Bytes of state.
+/// The size of a state in bytes.
 pub fn size(state: &impl Hash) -> usize {
     let mut bytes = Bytes(0);
     state.hash(&mut bytes);
     bytes.0
 }
 
-/// The person at a server.
+/// The user at a server.
 #[derive(Clone, Debug)]
 struct Person {
     session: SessionId,
     token: Vec<u8>,
 }
 
-/// Servers and their people.
+/// The servers and their users.
 pub struct Memory {
     servers: Servers,
     people: Vec<Person>,
@@ -65,9 +67,9 @@ pub struct Memory {
 }
 
 impl Memory {
-    /// Up to 255 servers that are linked.
+    /// Creates up to 255 linked servers.
     pub fn new(servers: usize, feeds: Feeds, mut limits: Limits) -> Self {
-        // These people talk faster than people may.
+        // These users exceed the normal rate limits.
         (limits.session_rate, limits.room_rate) = (u32::MAX, u32::MAX);
         let all = u8::try_from(servers).unwrap_or(u8::MAX);
         let config = |n| Config { feeds, limits: limits.clone(), ..kit::config(n, all) };
@@ -81,21 +83,21 @@ impl Memory {
         memory
     }
 
-    /// The same with disks that remember what is written.
+    /// Makes the disks retain their writes.
     #[must_use]
     pub fn with_disks(mut self) -> Self {
         self.servers.forgets = false;
         self
     }
 
-    /// Everybody comes into the room.
+    /// Attaches all users and joins them to the room.
     #[must_use]
     pub fn with_people(mut self) -> Self {
         (0..self.people.len()).for_each(|n| self.come(n));
         self
     }
 
-    /// A person comes, for the first time or again.
+    /// Attaches a user, for the first time or again.
     fn come(&mut self, n: usize) {
         while !self.servers.is_ready(n) {
             self.turn();
@@ -121,8 +123,8 @@ impl Memory {
         }
     }
 
-    /// Everybody goes, every second one without a goodbye, and the others so the next time. All links are lost, and
-    /// made anew. Then everybody comes again.
+    /// Disconnects all users, half of them without detaching, alternating between calls. Then drops
+    /// and recreates all links, and reattaches the users.
     pub fn come_and_go(&mut self) {
         for n in 0..self.people.len() {
             let session = self.people[n].session;
@@ -143,7 +145,7 @@ impl Memory {
         (0..self.people.len()).for_each(|n| self.come(n));
     }
 
-    /// Every server starts again, one after the other, each as a new run on its disk.
+    /// Restarts each server in turn as a new run on its disk.
     pub fn start_again(&mut self) {
         for n in 0..self.people.len() {
             self.servers.unlink(n);
@@ -156,7 +158,7 @@ impl Memory {
         }
     }
 
-    /// Everybody talks until this many messages were said in all.
+    /// Sends messages until the total reaches `upto`.
     pub fn talk(&mut self, upto: u64) {
         while self.said < upto {
             for n in 0..self.people.len() {
@@ -175,21 +177,21 @@ impl Memory {
             }
             self.turn();
         }
-        // For what is announced late.
+        // Wait for delayed announcements.
         for _ in 0..20 {
             self.turn();
         }
     }
 
-    /// Messages said so far.
+    /// Messages sent so far.
     pub const fn said(&self) -> u64 {
         self.said
     }
 
-    /// Whether every message was taken, and shown to everybody.
+    /// Checks that every message was accepted and delivered to everyone.
     ///
     /// # Errors
-    /// What was not.
+    /// A description of what was not.
     pub fn check(&self) -> Result<(), String> {
         if let Some(refused) = self.refused.first() {
             return Err(format!("{refused}, and {} more", self.refused.len() - 1));
@@ -202,12 +204,12 @@ impl Memory {
         Ok(())
     }
 
-    /// What each server holds, in bytes.
+    /// The size of each server in bytes.
     pub fn sizes(&self) -> Vec<usize> {
         self.servers.replicas.iter().flatten().map(size).collect()
     }
 
-    /// Time passes, and everything that comes of it happens.
+    /// Advances time by one tick and processes all consequences.
     fn turn(&mut self) {
         self.servers.pass(TURN);
         for told in std::mem::take(&mut self.servers.told) {
@@ -241,22 +243,22 @@ impl Memory {
     }
 }
 
-/// What servers held while events passed.
+/// The servers' memory over the course of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Growth {
-    /// Servers.
+    /// The number of servers.
     pub servers: usize,
-    /// How many events should pass.
+    /// The total number of events.
     pub events: u64,
-    /// Events so far, and bytes of the largest server then.
+    /// The samples: the events so far, and the size of the largest server in bytes.
     pub points: Vec<(u64, usize)>,
 }
 
 impl Growth {
-    /// Lets this many events pass.
+    /// Runs this many events and samples the memory.
     ///
     /// # Errors
-    /// Something was refused or lost.
+    /// A message was refused or lost.
     pub fn measure(servers: usize, events: u64) -> Result<Self, String> {
         let mut memory = Memory::new(servers, Feeds::DEFAULT, Limits::default()).with_people();
         let mut points = Vec::new();
@@ -268,7 +270,7 @@ impl Growth {
         Ok(Self { servers, events, points })
     }
 
-    /// A line of it.
+    /// A one-line summary.
     pub fn line(&self) -> String {
         let megabytes =
             |(events, bytes): &(u64, usize)| format!("{events}: {:.2}", *bytes as f64 / 1e6);

@@ -1,17 +1,19 @@
-//! What the broadcast costs with 3 to 1,000 servers, and what it holds in memory.
+//! Measures the broadcast's cost with 3 to 1,000 servers, and its memory use.
 //!
-//! The real core on a light virtual network. Everything random comes from the seed, so each figure can be measured
-//! again. `scripts/scale` makes a page of it, and the gates of `scripts/test` hold some of it to the formulas.
+//! The real core runs on a lightweight simulated network. All randomness comes from the seed, so
+//! every figure is reproducible. `scripts/scale` generates the report, and the gates in
+//! `scripts/test` check some results against formulas.
 //!
-//! - `graph.rs`: who is linked to whom
-//! - `network.rs`: servers, links and disks, as light as can be
-//! - `traffic.rs`, `spread.rs`: what travelled, and how events spread
-//! - `memory.rs`: what whole servers hold while a million events pass
-//! - `gates.rs`: what must not get worse
-//! - `ring.rs`: servers that feed each other, without the log's own server
-//! - `crowd.rs`: the cost of thousands of clients that come at once with their rooms
-//! - `kept.rs`: results, kept as they come
-//! - `page.rs`, `plot.rs`, `command.rs`: the page, its drawings, and the command that makes them
+//! - `graph.rs`: the link topology
+//! - `network.rs`: minimal servers, links and disks
+//! - `traffic.rs`, `spread.rs`: traffic counters, and how events propagate
+//! - `memory.rs`: the memory of complete servers over a million events
+//! - `gates.rs`: the regression gates
+//! - `ring.rs`: servers that feed each other in a cycle that excludes the log's own server
+//! - `mass_failover.rs`: the cost of thousands of clients reconnecting at once
+//! - `results.rs`: saved results
+//! - `report.rs`, `plot.rs`, `command.rs`: the report, its charts, and the command that generates
+//!   them
 
 pub mod command;
 pub mod crowd;
@@ -39,39 +41,39 @@ use network::Network;
 use spread::Spread;
 use traffic::Traffic;
 
-/// Most servers that say something: a tree costs the same whoever the others are.
+/// The maximum number of sending servers. A broadcast tree costs the same whoever else sends.
 pub const SPEAKERS_MAX: usize = 20;
-/// How long a server that died stays away.
+/// How long a crashed server stays down.
 const AWAY: Duration = Duration::from_secs(5);
-/// It counts as settled when nobody was told to stop pushing for this long.
+/// The mesh counts as settled after this long without a prune.
 const QUIET: Duration = Duration::from_secs(6);
-/// How long it may take to settle, in a mesh.
+/// The timeout for a full mesh to settle.
 const SETTLE_MAX: Duration = Duration::from_secs(120);
-/// The same with few links: there the last prunes wait for copies that seldom cross.
+/// The timeout for a sparse graph, where the last prunes wait for copies that rarely cross.
 const SETTLE_FEW_LINKS_MAX: Duration = Duration::from_secs(30);
-/// How long the last events may take to be everywhere.
+/// The timeout for the last events to reach every server.
 const SPREAD_MAX: Duration = Duration::from_secs(60);
 
-/// How many servers die, at least, while the cost of that is measured.
+/// The minimum number of crashes in a measurement with churn.
 const DEATHS_MIN: u64 = 10;
 
-/// What is measured.
+/// The parameters of a measurement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
-    /// Servers.
+    /// The number of servers.
     pub servers: usize,
     /// How many links push each log to a server.
     #[serde(with = "kept::feeds")]
     pub feeds: Feeds,
-    /// Who pushes before anybody has asked for anything.
+    /// Which links push which logs initially.
     #[serde(with = "kept::start")]
     pub start: Start,
-    /// How many of a hundred servers die in a minute; each comes back after 5 seconds.
+    /// The percentage of servers that crash per minute. Each returns after 5 seconds.
     pub churn: u32,
-    /// Time between two events of one speaker.
+    /// The interval between one sender's events.
     #[serde(with = "kept::micros")]
     pub gap: Duration,
-    /// How long is measured.
+    /// The duration of the measurement.
     #[serde(with = "kept::micros")]
     pub length: Duration,
     /// The seed.
@@ -79,14 +81,14 @@ pub struct Setting {
 }
 
 impl Setting {
-    /// Twenty speakers, each with an event a second, without faults.
+    /// Twenty senders with one event per second each, without faults.
     pub const fn calm(servers: usize, feeds: Feeds, start: Start, seed: u64) -> Self {
         let (gap, length) = (Duration::from_secs(1), Duration::from_secs(10));
         Self { servers, feeds, start, churn: 0, gap, length, seed }
     }
 
-    /// The same while 10 % of the servers die every minute: long enough for `DEATHS_MIN` deaths, and for more in large
-    /// clusters.
+    /// The same with 10% of the servers crashing per minute. It runs long enough for `CRASHES_MIN`
+    /// crashes, and for more in large clusters.
     pub fn churned(servers: usize, feeds: Feeds, start: Start, seed: u64) -> Self {
         let length = Duration::from_secs((600 * DEATHS_MIN / servers as u64).max(30));
         Self { churn: 10, length, ..Self::calm(servers, feeds, start, seed) }
@@ -96,7 +98,7 @@ impl Setting {
         self.servers.min(SPEAKERS_MAX)
     }
 
-    /// From one death to the next.
+    /// The interval between crashes.
     fn deaths_apart(&self) -> Option<Duration> {
         let of_hundred_a_minute = self.servers as u64 * u64::from(self.churn);
         let apart = 60_000_000u64 * 100;
@@ -104,59 +106,59 @@ impl Setting {
     }
 }
 
-/// What it cost.
+/// The result of a measurement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Cost {
-    /// What was measured.
+    /// Its parameters.
     pub setting: Setting,
-    /// What travelled before it counted as settled, all of it.
+    /// All traffic before the mesh settled.
     pub before: Traffic,
-    /// What travelled while it was measured.
+    /// The traffic during the measurement.
     pub traffic: Traffic,
-    /// From being said to being on all disks.
+    /// The time from sending an event until it is on all disks.
     pub times: Times,
-    /// Over how many links events were pushed to reach a server first, on average and at most.
+    /// The mean and maximum number of links over which events were first pushed to a server.
     pub hops: Hops,
-    /// Servers that died meanwhile.
+    /// The number of crashes.
     pub died: u64,
-    /// Events that died with their server.
+    /// Events that were lost with their server.
     pub alone: u64,
-    /// First copies that came because somebody asked, here or on the way.
+    /// First copies that arrived because of a repair request, here or upstream.
     pub repaired: u64,
-    /// Whether nobody told anybody to stop any more when the measuring began.
+    /// Whether pruning had stopped when the measurement started.
     pub settled: bool,
-    /// Inputs of all cores together.
+    /// The total number of inputs to all cores.
     pub steps: u64,
 }
 
 impl Cost {
-    /// How much of something there was for each event said.
+    /// Divides a count by the number of events sent.
     pub fn per_event(&self, what: u64) -> f64 {
         what as f64 / self.traffic.said.max(1) as f64
     }
 }
 
-/// A run, between its steps.
+/// The state of a measurement in progress.
 struct Run<'a> {
     setting: &'a Setting,
     network: Network,
     rng: Rng,
-    /// When each speaker says something next.
+    /// When each sender sends next.
     next: Vec<chatty_core::time::Time>,
 }
 
 /// Measures a setting.
 ///
 /// # Errors
-/// An event did not get everywhere.
+/// An event did not reach every server.
 pub fn measure(setting: &Setting) -> Result<Cost, String> {
     measure_with(setting, Timing::default())
 }
 
-/// The same with other times.
+/// Like [`measure`], with custom timing.
 ///
 /// # Errors
-/// An event did not get everywhere.
+/// An event did not reach every server.
 pub fn measure_with(setting: &Setting, timing: Timing) -> Result<Cost, String> {
     let mut rng = Rng::new(setting.seed);
     let graph = graph::links(setting.servers, &mut rng);
@@ -188,7 +190,7 @@ pub fn measure_with(setting: &Setting, timing: Timing) -> Result<Cost, String> {
 }
 
 impl Run<'_> {
-    /// Lets speakers speak until nobody is told to stop pushing any more. Returns whether that happened.
+    /// Sends events until pruning stops. Returns whether it did.
     fn settle(&mut self) -> bool {
         let mesh = self.setting.servers <= graph::MESH_MAX;
         let end = self.network.now() + if mesh { SETTLE_MAX } else { SETTLE_FEW_LINKS_MAX };
@@ -203,7 +205,7 @@ impl Run<'_> {
         quiet >= QUIET
     }
 
-    /// The measured part: speakers speak and servers die. Returns how many died.
+    /// The measured phase, in which senders send and servers crash. Returns the number of crashes.
     fn measured(&mut self) -> u64 {
         let end = self.network.now() + self.setting.length;
         let apart = self.setting.deaths_apart();
@@ -251,7 +253,7 @@ impl Run<'_> {
         self.network.run_until(until);
     }
 
-    /// Nobody says anything more; what was said gets everywhere.
+    /// Stops sending and waits for all events to reach every server.
     fn spread_out(&mut self) -> Result<(), String> {
         let end = self.network.now() + SPREAD_MAX;
         while self.network.spread.missing().is_some() && self.network.now() < end {

@@ -1,10 +1,10 @@
-//! A light network: the real [`Broadcast`] of every server, and as little as possible around it, since there may be a
-//! thousand of them.
+//! A lightweight network: each server's real [`Broadcast`] with as little as possible around it,
+//! since there may be a thousand servers.
 //!
-//! A frame takes the time of its link (0.2 to 1 ms, drawn once for each link) and some jitter (up to 0.3 ms); frames of
-//! one class stay in order. An fsync takes 0.1 to 0.3 ms. Nothing is ever full, and frames are lost only on a
-//! connection whose server died. Rooms, clients and pings are left out: a ping and its answer, every 500 ms on every
-//! link, cost the same whatever is said.
+//! A frame takes its link's latency (0.2 to 1 ms, chosen once per link) plus up to 0.3 ms of
+//! jitter, and frames of one class stay in order. An fsync takes 0.1 to 0.3 ms. Queues never fill,
+//! and frames are lost only when a server crashes. Rooms, clients and pings are omitted. A ping and
+//! its answer, every 500 ms on every link, cost the same regardless of the load.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,18 +27,19 @@ use super::spread::Spread;
 use super::traffic::Traffic;
 use crate::server::slot_of;
 
-/// The longest time until the kernel tells of a dead process, with the probe that this starts.
+/// The longest time to detect a dead process through the kernel's signal and the probe that
+/// follows.
 const NOTICED_MICROS: u64 = 500_000;
 /// How long a handshake takes.
 const HANDSHAKE_MICROS: u64 = 3000;
-/// No frame takes longer to the other end of its link.
+/// The maximum latency of a frame.
 pub(super) const WAY_MICROS_MAX: u64 = 1300;
-/// No fsync takes longer.
+/// The maximum duration of an fsync.
 pub(super) const FSYNC_MICROS_MAX: u64 = 300;
-/// What is said in each message.
+/// The size of each message's text.
 pub const TEXT_BYTES: usize = 128;
 
-/// What happens at some moment.
+/// A scheduled event of the simulation.
 #[derive(Clone, Debug)]
 enum Action {
     Frame { link: LinkId, to: usize, frame: Arc<Frame> },
@@ -59,7 +60,7 @@ struct Server {
     origin: Origin,
 }
 
-/// A connection, as one end or both see it.
+/// A connection, which may be up at one end or both.
 struct Connection {
     ends: [usize; 2],
     up: [bool; 2],
@@ -68,13 +69,13 @@ struct Connection {
     micros: u64,
 }
 
-/// All servers, and everything that is under way.
+/// All servers, and everything in flight.
 pub(super) struct Network {
     servers: Vec<Server>,
     graph: Vec<BTreeSet<usize>>,
     names: Vec<ServerAddr>,
     connections: BTreeMap<LinkId, Connection>,
-    /// Every event there is, as anybody who stored it would read it.
+    /// All events, shared by all servers in place of their own disks' contents.
     events: Disk,
     queue: BTreeMap<(Time, u64), Action>,
     queued: u64,
@@ -135,7 +136,7 @@ impl Network {
         self.now
     }
 
-    /// Steps taken: inputs of all cores.
+    /// The number of inputs to all cores so far.
     pub(super) const fn steps(&self) -> u64 {
         self.steps
     }
@@ -157,7 +158,7 @@ impl Network {
         self.at(self.now + Duration::from_micros(micros), action);
     }
 
-    /// A server starts with what its disk holds, and links to its neighbours that are up.
+    /// Starts a server from its disk and links it to its running neighbours.
     pub(super) fn start(&mut self, n: usize) {
         let now = self.stamp();
         let (disk_id, seed) = (ServerId::new(n as u128 + 1), self.rng.bits());
@@ -191,7 +192,7 @@ impl Network {
         }
     }
 
-    /// A process ends: what it had not synced is gone, and its neighbours learn of it.
+    /// Crashes a server. Its unsynced data is lost, and its neighbours notice after a delay.
     pub(super) fn crash(&mut self, n: usize) {
         let server = &mut self.servers[n];
         server.core = None;
@@ -214,7 +215,7 @@ impl Network {
         }
     }
 
-    /// A server says something new, to be followed if `followed`.
+    /// Makes a server send a new event. Its propagation is tracked if `followed` is set.
     pub(super) fn say(&mut self, n: usize, followed: bool) {
         let now = self.stamp();
         let random = self.rng.bits128();
@@ -246,7 +247,7 @@ impl Network {
         Log::of(self.servers[n].origin)
     }
 
-    /// A server hears something that another one did not say: the frame is made up.
+    /// Delivers a fabricated frame to `at`, as if `from` had sent it.
     pub(super) fn hear(&mut self, at: usize, from: usize, frame: Frame) {
         let between = |c: &Connection| c.ends.contains(&at) && c.ends.contains(&from);
         let link = self.connections.iter().find(|(_, connection)| between(connection));
@@ -255,7 +256,7 @@ impl Network {
         }
     }
 
-    /// Lets everything happen until then.
+    /// Runs the simulation until this time.
     pub(super) fn run_until(&mut self, end: Time) {
         while let Some(first) = self.queue.first_entry() {
             if first.key().0 > end {
@@ -365,7 +366,8 @@ impl Network {
         self.turn(n);
     }
 
-    /// The end of a server's step: what is due, what it says, and when it must be woken.
+    /// Finishes a server's step: fires due timers, performs its outputs and schedules its next
+    /// wakeup.
     fn turn(&mut self, n: usize) {
         let now = self.stamp();
         let mut outputs = Vec::new();

@@ -1,5 +1,5 @@
-//! `scale.md` and its drawings: what was measured, as tables, lines and a few words. And the few rows
-//! of it that `docs/performance.md` shows.
+//! Generates `scale.md` and its charts from the results, and the few rows that
+//! `docs/performance.md` shows.
 
 mod drawings;
 mod words;
@@ -22,15 +22,15 @@ use words::{
     AFTER_CALM, AFTER_DYING, AFTER_MEMORY, AFTER_RATES, BEGIN, CALM, DYING, MEMORY, RATES,
 };
 
-/// At the usual rate every speaker says something each second.
+/// At the usual rate, each sender sends once per second.
 const USUAL_GAP: Duration = Duration::from_secs(1);
 
-/// The head of the table that is printed while it is measured.
+/// The header of the table that is printed during the measurement.
 pub const HEAD: &str = "\
 | servers | feeds | begin | died | copies | `Have` frames | payload | `Have` | all bytes | hops | on all disks, ms | prunes | asked | at first |
 |---|---|---|---|---|---|---|---|---|---|---|---|---|---|";
 
-/// A line of it.
+/// One row of that table.
 pub fn row(cost: &Cost) -> String {
     let traffic = &cost.traffic;
     format!(
@@ -44,7 +44,7 @@ pub fn row(cost: &Cost) -> String {
     )
 }
 
-/// What an event takes: copies to times.
+/// The per-event columns, from copies to times.
 fn each_event(cost: &Cost) -> String {
     let traffic = &cost.traffic;
     format!(
@@ -66,7 +66,7 @@ fn setting(cost: &Cost) -> String {
     format!("{} | {} | {begin}", cost.setting.servers, feeds_name(cost.setting.feeds))
 }
 
-/// Copies of an event while it settled, and prunes.
+/// The copies per event and the prunes before the mesh settled.
 fn at_first(cost: &Cost) -> String {
     let copies = cost.before.copies as f64 / cost.before.said.max(1) as f64;
     let goes_on = if cost.settled { "" } else { ", more went on" };
@@ -80,7 +80,7 @@ fn feeds_name(feeds: Feeds) -> String {
     }
 }
 
-/// How real servers begin: by the plan, if there is one.
+/// The initial state of real servers: pruned by the plan, if there is one.
 fn begins(servers: usize, feeds: Feeds) -> Start {
     if servers <= MESH_MAX && feeds != Feeds::All { Start::Pruned } else { Start::Flooded }
 }
@@ -89,7 +89,7 @@ fn ms(duration: Duration) -> f64 {
     duration.as_secs_f64() * 1000.0
 }
 
-/// The page, and everything that goes into it.
+/// The report and its data.
 #[derive(Clone, Debug)]
 pub struct Page<'a> {
     kept: &'a Kept,
@@ -98,15 +98,15 @@ pub struct Page<'a> {
 }
 
 impl<'a> Page<'a> {
-    /// Of all that is kept.
+    /// Creates a report of all saved results.
     pub fn new(kept: &'a Kept) -> Self {
         Self { kept, costs: kept.costs(), growths: kept.growths() }
     }
 
-    /// Writes the page and its drawings.
+    /// Writes the report and its charts.
     ///
     /// # Errors
-    /// The disk's.
+    /// An I/O error.
     pub fn write(&self, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(folder)?;
         for (name, content) in self.files() {
@@ -115,7 +115,7 @@ impl<'a> Page<'a> {
         Ok(())
     }
 
-    /// The files it is made of, and what is in them.
+    /// The names and contents of the report's files.
     pub fn files(&self) -> Vec<(String, String)> {
         let drawings = self.plots().into_iter();
         let mut files: Vec<(String, String)> =
@@ -124,7 +124,7 @@ impl<'a> Page<'a> {
         files
     }
 
-    /// The rows of `docs/performance.md`: servers that begin as real ones do, without faults.
+    /// The rows for `docs/performance.md`: the real initial state, without faults.
     pub fn rows(&self) -> Vec<String> {
         let as_servers_do = |cost: &&Cost| {
             let Setting { servers, feeds, start, .. } = cost.setting;
@@ -155,7 +155,7 @@ impl<'a> Page<'a> {
         text
     }
 
-    /// What the command without options would still measure.
+    /// Describes what the command without options has yet to measure.
     fn missing(&self) -> String {
         let whole = Command::whole();
         let mut runs: BTreeMap<usize, (usize, usize)> = BTreeMap::new();
@@ -191,7 +191,7 @@ impl<'a> Page<'a> {
         }
     }
 
-    /// Without faults, at the usual rate.
+    /// The results without faults, at the usual rate.
     fn at_rest(&self) -> impl Iterator<Item = &Cost> {
         self.costs.iter().filter(|cost| cost.setting.churn == 0 && cost.setting.gap == USUAL_GAP)
     }

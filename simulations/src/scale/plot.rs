@@ -1,7 +1,7 @@
-//! Drawings as SVG, readable on a light and on a dark page, with nothing but text in them.
+//! Line charts as plain SVG, readable on both light and dark backgrounds.
 //!
-//! Both axes are logarithmic or linear; each series is a line with a mark at each point and its name at
-//! the end of the line, so that no colour has to be told from another.
+//! Each axis is logarithmic or linear. Each series is a line with a marker at each point and its
+//! name at the end, so that colours need not be told apart.
 
 use std::fmt::Write;
 
@@ -11,54 +11,54 @@ const LEFT: f64 = 70.0;
 const RIGHT: f64 = 150.0;
 const TOP: f64 = 40.0;
 const BOTTOM: f64 = 50.0;
-/// Of the names beside the lines, at least.
+/// The minimum vertical distance between series labels.
 const LINE_HEIGHT: f64 = 15.0;
 
-/// How an axis is divided.
+/// The scale of an axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scale {
-    /// Evenly, from zero.
+    /// Linear, starting at zero.
     Linear,
-    /// Each step ten times the last.
+    /// Logarithmic, in powers of ten.
     Logarithmic,
 }
 
 /// An axis.
 #[derive(Clone, Debug)]
 pub struct Axis {
-    /// What it tells, with its unit.
+    /// Its title, with the unit.
     pub title: String,
-    /// How it is divided.
+    /// Its scale.
     pub scale: Scale,
-    /// Where there is a mark; empty: found from the values.
+    /// Its tick marks. If empty, they are derived from the values.
     pub marks: Vec<f64>,
 }
 
-/// A line of a drawing.
+/// One line of a chart.
 #[derive(Clone, Debug)]
 pub struct Series {
-    /// What stands beside its end.
+    /// The label at its end.
     pub name: String,
     /// Its points, from left to right.
     pub points: Vec<(f64, f64)>,
-    /// Whether it is a formula and no measurement.
+    /// Whether it shows a formula rather than a measurement.
     pub dashed: bool,
 }
 
-/// A drawing.
+/// A chart.
 #[derive(Clone, Debug)]
 pub struct Plot {
-    /// What stands above it.
+    /// Its title.
     pub title: String,
-    /// From left to right.
+    /// The horizontal axis.
     pub x: Axis,
-    /// From below.
+    /// The vertical axis.
     pub y: Axis,
     /// The lines.
     pub series: Vec<Series>,
 }
 
-/// Colours that stand out from white and from black; a class each, darker on a light page.
+/// Colour pairs for light and dark backgrounds, one CSS class each.
 const COLOURS: [(&str, &str); 6] = [
     ("#0b6bcb", "#6cb6ff"),
     ("#b35900", "#ffab57"),
@@ -68,7 +68,7 @@ const COLOURS: [(&str, &str); 6] = [
     ("#555555", "#bbbbbb"),
 ];
 
-/// What part of the way along the axis a value is.
+/// Maps a value to its fraction of an axis.
 struct Range {
     scale: Scale,
     from: f64,
@@ -119,7 +119,7 @@ impl Range {
     }
 }
 
-/// A number as people write it: 1500 is 1.5k.
+/// Abbreviates a number: 1500 becomes 1.5k.
 pub fn short(value: f64) -> String {
     let (value, unit) = match value {
         v if v >= 1e6 => (v / 1e6, "M"),
@@ -135,7 +135,7 @@ fn escaped(text: &str) -> String {
 }
 
 impl Plot {
-    /// The drawing as a file.
+    /// Renders the chart as SVG.
     pub fn svg(&self) -> String {
         let points = || self.series.iter().flat_map(|series| series.points.iter());
         let x = Range::of(&self.x, points().map(|point| point.0));
@@ -232,7 +232,7 @@ impl Plot {
                 );
             }
         }
-        // Names of lines that end at one place stand below each other.
+        // Stack the labels of lines that end at the same height.
         names.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut free = TOP;
         for (at, nth) in names {

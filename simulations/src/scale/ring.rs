@@ -1,6 +1,7 @@
-//! Three servers push a log to each other, round and round, and its own server pushes it to none of them. Each has as
-//! many feeds as it wants, but a new event reaches nobody by itself. The announcement opens the ring: a server that
-//! asks the log's own server is pushed to by it again, and the better feed displaces the worse one.
+//! Three servers push a log to each other in a cycle, and its own server pushes it to none of them.
+//! Each has as many feeds as it wants, yet a new event is pushed to nobody. The announcement breaks
+//! the cycle: a server that requests the event from the log's own server is fed by it again, and
+//! the better feed displaces the worse one.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -13,20 +14,20 @@ use super::graph;
 use super::network::{FSYNC_MICROS_MAX, Network, WAY_MICROS_MAX};
 use crate::world::Failure;
 
-/// The server whose log goes round; the others are the ring.
+/// The server whose log circulates. The others form the ring.
 const ORIGIN: usize = 0;
 const SERVERS: usize = 4;
-/// After this many events, one a second, nobody is told to stop pushing any more.
+/// Pruning has stopped after this many events, at one per second.
 const SETTLED_EVENTS: usize = 5;
 
-/// Lives through it; returns how long the first event took to be on all disks.
+/// Runs the experiment. Returns how long the first event took to reach all disks.
 ///
 /// # Errors
-/// It took longer than an announcement, its time-out and two round trips; or the ring still costs copies or requests a
-/// few events later.
+/// It took longer than an announcement, its timeout and two round trips, or the ring still causes
+/// extra copies or requests a few events later.
 pub fn opens(seed: u64) -> Result<Duration, Failure> {
     let mut rng = Rng::new(seed);
-    // Digests would open the ring, too, and ask for what is on its way.
+    // Disable digests, which would also open the ring and request events in flight.
     let timing = Timing { digest_period: Duration::from_secs(3600), ..Timing::default() };
     let graph = graph::links(SERVERS, &mut rng);
     let mesh = Mesh { start: Start::Flooded, ..Mesh::default() };
@@ -68,8 +69,8 @@ pub fn opens(seed: u64) -> Result<Duration, Failure> {
     Ok(took)
 }
 
-/// Only the server before it pushes the log to each server of the ring: the others are told to stop, and say that they
-/// did.
+/// Builds the ring, so that only its predecessor pushes the log to each server. The others are
+/// pruned and report that they stopped.
 fn close(network: &mut Network) {
     let log = network.log(ORIGIN);
     for to in (0..SERVERS).filter(|to| *to != ORIGIN) {

@@ -1,4 +1,4 @@
-//! How events spread: when each was on every disk, and how many servers relayed it there.
+//! Tracks how events propagate: when each reached every disk, and over how many hops.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,24 +9,24 @@ use serde::{Deserialize, Serialize};
 
 use super::kept;
 
-/// From being said to being on every disk.
+/// The time from sending an event until it is on every disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Times {
-    /// Events that got there.
+    /// The number of events that got there.
     pub events: u64,
-    /// Half of them took no longer.
+    /// The median.
     #[serde(with = "kept::micros")]
     pub median: Duration,
-    /// Of a hundred, 99 took no longer.
+    /// The 99th percentile.
     #[serde(with = "kept::micros")]
     pub ninety_nine: Duration,
-    /// The slowest.
+    /// The maximum.
     #[serde(with = "kept::micros")]
     pub most: Duration,
 }
 
 impl Times {
-    /// In short.
+    /// Summarizes these times.
     pub(super) fn of(mut times: Vec<Duration>) -> Self {
         times.sort_unstable();
         let quantile = |percent: usize| {
@@ -38,19 +38,19 @@ impl Times {
     }
 }
 
-/// Over how many links events were pushed to the servers that got them first by a push.
+/// The hop counts of events that first reached a server by a push.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Hops {
-    /// How many such arrivals there were.
+    /// The number of such arrivals.
     pub arrivals: u64,
-    /// Their links, all together.
+    /// The sum of their hop counts.
     pub links: u64,
-    /// Of the longest way.
+    /// The highest hop count.
     pub most: u64,
 }
 
 impl Hops {
-    /// Of one arrival.
+    /// The mean hop count.
     pub fn mean(&self) -> f64 {
         self.links as f64 / self.arrivals.max(1) as f64
     }
@@ -61,30 +61,30 @@ impl Hops {
 struct Track {
     said: Time,
     origin: usize,
-    /// Servers that have it, by whatever way.
+    /// The servers that have it, however it arrived.
     reached: Vec<bool>,
-    /// Whether it was on a disk.
+    /// Whether it has reached any disk.
     stored: bool,
-    /// Servers that were up when it was said, have been since, and lack it on their disk.
+    /// The servers that have been up since it was sent and don't have it on disk yet.
     waiting: Vec<bool>,
     left: usize,
 }
 
-/// How all events spread so far.
+/// The propagation of all events so far.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Spread {
     open: BTreeMap<(Log, u64), Track>,
-    /// From being said to being on every disk, one an event.
+    /// For each event, the time from sending until it was on every disk.
     pub(super) times: Vec<Duration>,
     pub(super) hops: Hops,
-    /// First copies that came because somebody asked, here or on the way.
+    /// First copies that arrived because of a repair request, here or upstream.
     pub(super) repaired: u64,
-    /// Events whose server died before it came to another one: nobody waits for them.
+    /// Events whose server crashed before they reached another. They are not waited for.
     pub(super) alone: u64,
 }
 
 impl Spread {
-    /// A server says something; these are up.
+    /// Starts tracking an event. `up` marks the running servers.
     pub(super) fn said(&mut self, now: Time, origin: usize, event: (Log, u64), up: Vec<bool>) {
         let left = up.iter().filter(|up| **up).count();
         let mut reached = vec![false; up.len()];
@@ -93,8 +93,8 @@ impl Spread {
         self.open.insert(event, track);
     }
 
-    /// An event was pushed to a server, by one that got it over this many links. If it was asked for on its way, the
-    /// links are not counted.
+    /// Records a push from a server that got the event over `hops` links. Hops are not counted if
+    /// it was repaired upstream.
     pub(super) fn pushed(&mut self, to: usize, event: (Log, u64), hops: u8) {
         if hops == u8::MAX {
             self.repaired(to, event);
@@ -106,7 +106,7 @@ impl Spread {
         }
     }
 
-    /// An event came because it was asked for.
+    /// Records that an event arrived because it was requested.
     pub(super) fn repaired(&mut self, to: usize, event: (Log, u64)) {
         if self.is_first(to, event) {
             self.repaired += 1;
@@ -118,7 +118,7 @@ impl Spread {
         track.is_some_and(|track| !std::mem::replace(&mut track.reached[to], true))
     }
 
-    /// It is on a server's disk.
+    /// Records that an event is on a server's disk.
     pub(super) fn stored(&mut self, now: Time, on: usize, event: (Log, u64)) {
         let Some(track) = self.open.get_mut(&event) else { return };
         track.stored = true;
@@ -129,7 +129,7 @@ impl Spread {
         }
     }
 
-    /// A server died: nobody waits for its copy any more.
+    /// Records a crash. That server's copy is no longer waited for.
     pub(super) fn died(&mut self, now: Time, server: usize) {
         let mut over = Vec::new();
         for (event, track) in &mut self.open {
@@ -148,7 +148,7 @@ impl Spread {
         over.iter().for_each(|event| drop(self.open.remove(event)));
     }
 
-    /// An event that is on a disk and that somebody lacks.
+    /// Describes an event that is on some disk but missing from another.
     pub(super) fn missing(&self) -> Option<String> {
         let (event, track) = self.open.iter().find(|(_, track)| track.stored)?;
         Some(format!("event {} of {} is missing on {} servers", event.1, event.0, track.left))

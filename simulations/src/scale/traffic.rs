@@ -1,4 +1,4 @@
-//! What travelled between servers, by kind of frame.
+//! Counts the traffic between servers, by kind of frame.
 
 use chatty_core::wire::frame::Frame;
 use serde::{Deserialize, Serialize};
@@ -8,18 +8,18 @@ use serde::{Deserialize, Serialize};
 pub struct Tally {
     /// Frames.
     pub frames: u64,
-    /// Bytes, with length and kind.
+    /// Bytes, including the length and kind.
     pub bytes: u64,
 }
 
-/// What travelled.
+/// The traffic counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Traffic {
-    /// Events said.
+    /// Events sent.
     pub said: u64,
     /// Copies of events pushed.
     pub copies: u64,
-    /// Copies of events sent because somebody asked.
+    /// Copies of events sent on request.
     pub repairs: u64,
     /// Prefixes announced.
     pub haves: u64,
@@ -27,7 +27,7 @@ pub struct Traffic {
     pub events: Tally,
     /// `Have`.
     pub have: Tally,
-    /// `Digest` and `Vector`: the checks of the links, which go on whatever is said.
+    /// `Digest` and `Vector`: the link checks, which run regardless of the load.
     pub vectors: Tally,
     /// `Want`.
     pub wants: Tally,
@@ -35,12 +35,12 @@ pub struct Traffic {
     pub ranges: Tally,
     /// `Prune`.
     pub prunes: Tally,
-    /// Everything, of whatever kind.
+    /// All frames.
     pub all: Tally,
 }
 
 impl Traffic {
-    /// A frame of this many bytes goes over this many links.
+    /// Counts a frame of `bytes` bytes that is sent over `links` links.
     pub(super) fn count(&mut self, frame: &Frame, bytes: usize, links: usize) {
         let links = links as u64;
         let tally = match frame {

@@ -1,4 +1,4 @@
-//! Who is let in: with which token, and by which invitation.
+//! Scenarios on admission by token and by invitation.
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
@@ -22,7 +22,7 @@ use super::{Played, Stop};
 const HOUR_MS: u64 = 3_600_000;
 
 impl Stage<'_> {
-    /// Nobody gets in at a server with that token.
+    /// Checks that a server rejects this token.
     fn keeps_out(&mut self, n: usize, token: &[u8], whose: &str) -> Played {
         let who = self.visit(n);
         self.attaches(who, None, token);
@@ -32,7 +32,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Somebody is put out at a server that knows why.
+    /// Checks that a server that knows of the revocation has ended this session.
     fn is_out(&self, who: Visitor, n: usize, whose: &str) -> Played {
         if self.is_there(who) {
             return Err(self.broken(format!("{whose} stays at {}", self.slot(n))));
@@ -40,13 +40,13 @@ impl Stage<'_> {
         Ok(())
     }
 
-    /// Somebody logs in on his phone, and attaches there. Returns his session and his token.
+    /// Logs in on a device named "phone" and attaches. Returns the session and its token.
     pub(super) fn logs_in(&mut self, n: usize, name: &str) -> Played<(Visitor, Vec<u8>)> {
         let (who, request, mid) = (self.visit(n), self.request_id(), self.mid());
         let (password, device) = (Secret::new(PASSWORD), "phone".into());
         let login = Login { name: name.into(), password, device };
         self.request(who, kit::asked(request, mid, &login));
-        // If he is refused he is told nothing of that kind, and the play is off.
+        // If the login is refused, no such update arrives, and the scenario is aborted.
         let logged_in = self.told(who, |item| match item {
             Item::Fact(fact) => LoggedIn::read(fact),
             _ => None,
@@ -56,7 +56,7 @@ impl Stage<'_> {
         Ok((who, logged_in.token))
     }
 
-    /// The phone of somebody who asks for his devices for the first time.
+    /// The ID of a user's phone. It must be their first request for the device list.
     pub(super) fn phone_of(&mut self, whose: &Guest) -> Played<DeviceId> {
         self.ask_feature(whose.id, &Devices {})?;
         self.told(whose.id, |item| match item {
@@ -68,14 +68,14 @@ impl Stage<'_> {
         })
     }
 
-    /// Somebody opens a link that makes him the owner of the cluster.
+    /// Makes a user the cluster's owner by redeeming a link.
     pub(super) fn owns(&mut self, who: &Guest) -> Played {
         let pass = Pass { made_ms: self.wall_ms(), number: self.request_id().0 };
         let secret = pass.seal(&TokenKey::new([1; 32]), ClusterId::new(1));
         self.does(who.id, &Own { secret }).map(drop)
     }
 
-    /// Somebody closes a room, and makes an invitation into it for this many people.
+    /// Makes a room private and creates an invitation to it for this many users.
     fn invites(&mut self, host: &Guest, room: RoomId, people: u32) -> Played<UseInvitation> {
         self.does(host.id, &close(room))?;
         let until_ms = self.wall_ms() + HOUR_MS;
@@ -88,8 +88,9 @@ impl Stage<'_> {
     }
 }
 
-/// Once a server has heard that an account has a password, it takes no token of its guest any more. Once it has heard
-/// that a device was taken back, it takes no token of that device, though it was away meanwhile.
+/// Once a server knows that an account has a password, it rejects the account's guest tokens. Once
+/// it knows that a device was revoked, it rejects that device's tokens, even if it was cut off at
+/// the time.
 pub(super) fn a_device_is_taken_back(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let ann = stage.guest(a)?;
@@ -108,8 +109,8 @@ pub(super) fn a_device_is_taken_back(stage: &mut Stage<'_>) -> Played {
     stage.keeps_out(b, &token, "a device that was taken back")
 }
 
-/// A phone is lost, and its owner gives his next one the same name, at a server that has not heard of it. That does not
-/// let the lost one in again.
+/// A phone is lost, and its owner logs in on a new one with the same name, at a server that doesn't
+/// know of the revocation. That must not readmit the lost phone.
 pub(super) fn a_lost_device_is_named_again(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let ann = stage.guest(a)?;
@@ -126,7 +127,8 @@ pub(super) fn a_lost_device_is_named_again(stage: &mut Stage<'_>) -> Played {
     stage.keeps_out(b, &lost, "a lost phone")
 }
 
-/// Once a server has heard that an account is suspended, its sessions there end, and it is not let in again.
+/// Once a server knows that an account is suspended, it ends the account's sessions and refuses new
+/// ones.
 pub(super) fn somebody_is_suspended(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (owner, guest) = (stage.guest(a)?, stage.guest(b)?);
@@ -139,7 +141,7 @@ pub(super) fn somebody_is_suspended(stage: &mut Stage<'_>) -> Played {
     stage.keeps_out(b, &guest.token, "somebody who is suspended")
 }
 
-/// An invitation for one person lets one in, and on two sides of a cut one on each.
+/// A single-use invitation admits one user, or one on each side of a partition.
 pub(super) fn an_invitation_is_used(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let [host, first, second] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
@@ -167,7 +169,7 @@ pub(super) fn an_invitation_is_used(stage: &mut Stage<'_>) -> Played {
     }
 }
 
-/// Uses on both sides of a cut count together when they hear each other again.
+/// Uses on both sides of a partition add up after it heals.
 pub(super) fn an_invitation_is_used_up(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let [host, first] = [stage.guest(a)?, stage.guest(a)?];
@@ -188,7 +190,7 @@ pub(super) fn an_invitation_is_used_up(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// These people are in a room, as far as these servers know.
+    /// Checks that these servers consider these users members of a room.
     fn are_in(&self, servers: [usize; 2], room: RoomId, people: [&Guest; 2]) -> Played {
         for n in servers {
             let rooms = self.rooms(n)?;

@@ -1,4 +1,5 @@
-//! What a program asks again at another server, because its own one died before the answer.
+//! Scenarios in which a program retries a request at another server, because its own crashed before
+//! answering.
 
 use std::time::Duration;
 
@@ -11,7 +12,7 @@ use super::visitors::{Guest, Visitor};
 use super::{Played, Stop};
 
 impl Stage<'_> {
-    /// Somebody has another session, at that server.
+    /// Opens another session for a user at this server.
     fn comes_again(&mut self, whose: &Guest, n: usize) -> Played<Visitor> {
         let who = self.visit(n);
         self.attaches(who, None, &whose.token);
@@ -19,7 +20,7 @@ impl Stage<'_> {
         Ok(who)
     }
 
-    /// He asks for a change of that name.
+    /// Requests a change with this ID.
     fn changes<A: Released>(
         &mut self,
         who: Visitor,
@@ -34,19 +35,19 @@ impl Stage<'_> {
     }
 }
 
-/// How somebody stands with a room that he asks to join.
+/// Whether the user is already a member when they ask to join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Before {
     Outside,
     Member,
 }
 
-/// Somebody who was put out of a room does not come back because his program repeats its request to join it.
+/// A kicked user must not rejoin because their program retries an earlier join.
 pub(super) fn a_join_is_asked_for_again(stage: &mut Stage<'_>) -> Played {
     joins_again(stage, Before::Outside)
 }
 
-/// Nor if he was in the room when he asked, so that nothing was written.
+/// The same if they were already a member at the first request, so that it wrote nothing.
 pub(super) fn a_member_asks_to_join_again(stage: &mut Stage<'_>) -> Played {
     joins_again(stage, Before::Member)
 }
@@ -63,7 +64,7 @@ fn joins_again(stage: &mut Stage<'_>, before: Before) -> Played {
     let joins = |request| Open { request, room: name.clone(), last: 0, mode: Mode::Join };
     stage.changes(guest.id, joined, joins)?;
     stage.all_know(&[a, b])?;
-    // The names of changes tell their time in milliseconds.
+    // Change IDs carry their time in milliseconds.
     stage.pass(Duration::from_millis(2))?;
     let kicked = stage.mid();
     let kicks = |request| {
@@ -82,7 +83,8 @@ fn joins_again(stage: &mut Stage<'_>, before: Before) -> Played {
     Ok(())
 }
 
-/// Somebody who joined a room again stays in it though another program of his repeats its request to leave it.
+/// A user who rejoined a room stays in it, even if another of their programs retries an earlier
+/// leave.
 pub(super) fn a_leave_is_asked_for_again(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let guest = stage.guest(a)?;

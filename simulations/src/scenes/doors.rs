@@ -1,4 +1,4 @@
-//! Who may do what in a room, and who is shown its lines.
+//! Scenarios on permissions in a room, and on who receives its messages.
 
 use std::time::Duration;
 
@@ -16,23 +16,23 @@ use super::stage::{News, Stage};
 use super::visitors::{Guest, Visitor};
 use super::{Played, Stop};
 
-/// A line that somebody must not hear.
+/// A message that the removed user must not receive.
 const SECRET: &str = "he is gone";
-/// After this time he has everything that was on its way to him.
+/// Everything in flight to a client arrives within this time.
 const SHOWN_WITHIN: Duration = Duration::from_millis(50);
 
-/// Makes a room one by invitation.
+/// The request that makes a room private.
 pub(super) const fn close(room: RoomId) -> SetRoom {
     SetRoom { room, door: Some(Door::Invited), listing: None, writers: None }
 }
 
-/// Bans somebody for good.
+/// The request for a permanent ban.
 pub(super) fn ban(room: RoomId, guest: &Guest) -> Ban {
     let sentence = Sentence::Banned { for_ms: 0, reason: "spam".into() };
     Ban { room, whom: Whom::Account(guest.account), sentence }
 }
 
-/// Somebody who has nothing to do with a room is refused what only its ops may do.
+/// A non-member is refused an action that is reserved for moderators.
 pub(super) fn a_stranger_asks(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (host, stranger) = (stage.guest(a)?, stage.guest(b)?);
@@ -46,7 +46,7 @@ pub(super) fn a_stranger_asks(stage: &mut Stage<'_>) -> Played {
     }
 }
 
-/// Once a server has heard that somebody may only read, it takes none of his lines there.
+/// Once a server knows that a user is read-only in a room, it refuses their messages there.
 pub(super) fn somebody_is_quiet(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
@@ -63,7 +63,7 @@ pub(super) fn somebody_is_quiet(stage: &mut Stage<'_>) -> Played {
     }
 }
 
-/// Somebody who joins at a server that has not heard of his ban is out once all have.
+/// A user who joins at a server that doesn't know of their ban is out once all servers know.
 pub(super) fn a_ban_meets_a_join(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
@@ -95,7 +95,8 @@ pub(super) fn a_ban_meets_a_join(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// A room by invitation. Its founder is at the first server, and a member at each of the others.
+    /// Creates a private room, with its founder at the first server and a member at each of the
+    /// others.
     fn closed_room(&mut self, servers: [usize; 3]) -> Played<(RoomId, String, [Guest; 3])> {
         let [a, b, c] = servers;
         let people = [self.guest(a)?, self.guest(b)?, self.guest(c)?];
@@ -113,7 +114,7 @@ impl Stage<'_> {
         Ok((room, name, people))
     }
 
-    /// Somebody says what another one must not hear.
+    /// Sends the secret message.
     fn says_secret(&mut self, speaker: Visitor, room: &str) -> Played<News> {
         let mid = self.mid();
         match self.says(speaker, room, SECRET, mid)? {
@@ -122,7 +123,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Somebody says what another one must not hear, at a server that knows `out`: the event that put him out.
+    /// Sends the secret at a server that knows `out`, the event that removed the listener, and
+    /// checks that they don't receive it.
     fn says_secretly(
         &mut self,
         (speaker, room): (Visitor, &str),
@@ -137,11 +139,11 @@ impl Stage<'_> {
 
     fn must_not_know(&self, listener: &Guest, out: News) -> Played {
         self.was_not_told(listener, out)?;
-        // If he was not there, that proves nothing.
+        // If the listener was not connected, that proves nothing.
         if self.is_there(listener.id) { Ok(()) } else { Err(Stop::Off) }
     }
 
-    /// The same for somebody whose session ends when he is put out.
+    /// The check for a listener whose session ends when they are removed.
     fn was_not_told(&self, listener: &Guest, out: News) -> Played {
         if self.was_shown(listener.id, SECRET) && self.is_somewhere(out) {
             let what = format!("{} was shown what was said after he was put out", listener.nick);
@@ -151,7 +153,8 @@ impl Stage<'_> {
     }
 }
 
-/// Somebody only looks in. A server that has heard that the room is closed, or he is banned, shows him nothing more.
+/// A user only watches a room. A server that knows that the room is now private, or that they are
+/// banned, delivers nothing more to them.
 pub(super) fn an_onlooker_is_put_out(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (host, guest) = (stage.guest(a)?, stage.guest(b)?);
@@ -169,7 +172,8 @@ pub(super) fn an_onlooker_is_put_out(stage: &mut Stage<'_>) -> Played {
     stage.says_secretly((host.id, &name), (&guest, b), out)
 }
 
-/// A line reaches a server before a ban that its writer's server knew: the banned one is not shown it there.
+/// A message reaches a server before a ban that its sender's server already knew. The banned user
+/// must not receive it there.
 pub(super) fn a_line_comes_before_a_ban(stage: &mut Stage<'_>) -> Played {
     let [a, b, c] = stage.servers()?;
     let (room, name, [host, guest, writer]) = stage.closed_room([a, b, c])?;
@@ -183,7 +187,7 @@ pub(super) fn a_line_comes_before_a_ban(stage: &mut Stage<'_>) -> Played {
     stage.must_not_know(&guest, out)
 }
 
-/// He does not find it when he reads there, either, though it is on that server's disk.
+/// Nor may the banned user find it in the history, although it is on that server's disk.
 pub(super) fn a_page_is_read_before_a_ban(stage: &mut Stage<'_>) -> Played {
     let [a, b, c] = stage.servers()?;
     let (room, name, [host, guest, writer]) = stage.closed_room([a, b, c])?;
@@ -202,7 +206,8 @@ pub(super) fn a_page_is_read_before_a_ban(stage: &mut Stage<'_>) -> Played {
     }
 }
 
-/// A server that was away gets both at once, and maybe the line first: the banned one is not shown it either.
+/// A server that was cut off gets the ban and the message together, possibly the message first. The
+/// banned user must not receive it.
 pub(super) fn a_server_catches_up_with_a_ban(stage: &mut Stage<'_>) -> Played {
     let [a, b, c] = stage.servers()?;
     let (room, name, [host, guest, writer]) = stage.closed_room([a, b, c])?;
@@ -210,7 +215,7 @@ pub(super) fn a_server_catches_up_with_a_ban(stage: &mut Stage<'_>) -> Played {
     let out = stage.does(host.id, &ban(room, &guest))?;
     stage.hears(c, out)?;
     let said = stage.says_secret(writer.id, &name)?;
-    // By then both wait at the cut, and arrive together.
+    // By then both are held by the partition, so they arrive together.
     stage.pass(SHOWN_WITHIN)?;
     stage.mend();
     stage.hears(b, out)?;
@@ -219,7 +224,8 @@ pub(super) fn a_server_catches_up_with_a_ban(stage: &mut Stage<'_>) -> Played {
     stage.must_not_know(&guest, out)
 }
 
-/// A line reaches a server before a suspension that its writer's server knew: the suspended one is not shown it.
+/// A message reaches a server before a suspension that its sender's server already knew. The
+/// suspended user must not receive it.
 pub(super) fn a_line_comes_before_a_suspension(stage: &mut Stage<'_>) -> Played {
     let [a, b, c] = stage.servers()?;
     let (_, name, [owner, guest, writer]) = stage.closed_room([a, b, c])?;

@@ -1,8 +1,8 @@
-//! Scenes: who may do what, and who has a name, played while everything else of a world goes on.
+//! Scripted scenarios on permissions and names, which run while the rest of the world continues.
 //!
-//! A play says what some visitors do at which servers, and cuts ways if that matters. It is judged if it comes to its
-//! end: if a server dies in the middle, it proves nothing. When the world is healed, all servers must agree on what it
-//! left behind.
+//! A scenario specifies what some visitors do at which servers, and partitions the network where
+//! that matters. It only counts if it runs to completion: if a server crashes in the middle, it
+//! proves nothing. After the world is healed, all servers must agree on its results.
 
 mod accounts;
 mod again;
@@ -27,26 +27,27 @@ use crate::world::{Failure, World};
 use stage::Stage;
 pub(crate) use visitors::Visitors;
 
-/// One world in this many has plays, and then up to `PLAYS_MAX`.
+/// One world in this many has scenarios, and then up to `PLAYS_MAX`.
 const PLAYS_ONE_IN: u64 = 3;
 const PLAYS_MAX: u64 = 3;
-/// Seeds draw from the first scenes only.
+/// Seeds choose only from this many of the first scenarios.
 const DRAWN: usize = 14;
-/// Up to this many milliseconds pass before each.
+/// The maximum delay before each scenario, in milliseconds.
 const BEFORE_MS: u64 = 500;
 
 macro_rules! scenes {
     ($($(#[doc = $doc:literal])+ $name:ident = $text:literal: $play:path,)+) => {
-        /// What is played.
+        /// A kind of scenario.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Scene {
             $($(#[doc = $doc])+ $name,)+
         }
 
         impl Scene {
-            /// All, in the order in which they are played in peace.
+            /// All scenarios, in the order in which they run without faults.
             const IN_PEACE: &[Self] = &[$(Self::$name),+];
-            /// All that seeds draw from. The rest is played only in peace, so that each seed stays the same world.
+            /// The scenarios that seeds choose from. The rest run only without faults, so that each
+            /// seed keeps generating the same world.
             pub const ALL: &[Self] = Self::IN_PEACE.split_at(DRAWN).0;
 
             /// Its name in schedules.
@@ -67,59 +68,60 @@ macro_rules! scenes {
 }
 
 scenes! {
-    /// Two ask for one name, at once or one after the other.
+    /// Two users request the same name, concurrently or in turn.
     NameForTwo = "name-for-two": names::two_ask,
-    /// Two have one name on two sides of a cut, of whom the second registered it.
+    /// Two users take the same name on opposite sides of a partition, and the second registers it.
     NameRegistered = "name-registered": names::the_second_registers,
-    /// A guest's token after he has a password, and a device that was taken back while a server was away.
+    /// A guest token after registration, and a device that was revoked while a server was cut off.
     DeviceTakenBack = "device-taken-back": accounts::a_device_is_taken_back,
-    /// More use an invitation than it is for, also on both sides of a cut.
+    /// More users redeem an invitation than it allows, possibly on both sides of a partition.
     Invitation = "invitation": accounts::an_invitation_is_used,
-    /// An account is suspended whose session is at another server.
+    /// An account is suspended while its session is on another server.
     Suspended = "suspended": accounts::somebody_is_suspended,
-    /// Somebody does in a room what its ops do.
+    /// A non-member attempts a moderator's action.
     Stranger = "stranger": doors::a_stranger_asks,
-    /// Somebody is to read only, and writes at another server.
+    /// A user is made read-only and posts at another server.
     Quiet = "quiet": doors::somebody_is_quiet,
-    /// Somebody is banned at one server while he joins at another.
+    /// A user is banned at one server while they join at another.
     BanAndJoin = "ban-and-join": doors::a_ban_meets_a_join,
-    /// A room is closed, or somebody banned, while he looks in from another server.
+    /// A room becomes private, or a user is banned, while they watch it from another server.
     Onlooker = "onlooker": doors::an_onlooker_is_put_out,
-    /// A line is said by somebody whose server knows of a ban, and comes where that is not known.
+    /// A message from a server that knows of a ban reaches a server that doesn't.
     LineBeforeBan = "line-before-ban": doors::a_line_comes_before_a_ban,
-    /// Two ops demote each other.
+    /// Two moderators demote each other.
     TwoOps = "two-ops": rooms::two_ops_demote_each_other,
-    /// Two ops change all that can be changed, at two servers at once.
+    /// Two moderators change every setting concurrently at two servers.
     Changes = "changes": rooms::much_is_changed_at_once,
-    /// A room is to be deleted while a server is away.
+    /// A room's deletion is requested while a server is unreachable.
     DeletedAlone = "deleted-alone": rooms::a_room_is_deleted_while_a_server_is_away,
-    /// A room is deleted and made again.
+    /// A room is deleted and recreated.
     MadeAgain = "made-again": rooms::a_room_is_made_again,
-    /// Two ask for one name at servers between which the link is missing.
+    /// Two users request the same name at servers that have no direct link.
     NameWithoutLink = "name-without-link": names::two_ask_where_a_link_is_missing,
-    /// Two ask for one name on two sides of a cut.
+    /// Two users request the same name on opposite sides of a partition.
     NameAcrossCut = "name-across-cut": names::two_ask_across_a_cut,
-    /// Somebody logs in on a device where it is not known that it was taken back.
+    /// A user logs in on a device at a server that doesn't know of its revocation.
     LostDevice = "lost-device": accounts::a_lost_device_is_named_again,
-    /// An invitation is used up on both sides of a cut.
+    /// An invitation is used up on both sides of a partition.
     UsedUp = "used-up": accounts::an_invitation_is_used_up,
-    /// A server that was away hears of a ban, and of what was said after it.
+    /// A server that was cut off receives a ban together with later messages.
     CatchesUp = "catches-up": doors::a_server_catches_up_with_a_ban,
-    /// Somebody reads in a room where it is not known that he was banned.
+    /// A user reads a room's history at a server that doesn't know of their ban.
     PageBeforeBan = "page-before-ban": doors::a_page_is_read_before_a_ban,
-    /// A room is handed over, and has no ops any more.
+    /// A room is transferred and ends up without moderators.
     NobodyLeft = "nobody-left": rooms::nobody_is_left,
-    /// A line comes to a room that was renamed since, and its name given to another one.
+    /// A message arrives after its room was renamed and the name was given to another room.
     NameGivenOn = "name-given-on": rooms::a_name_is_given_on,
-    /// A private group is made on one side of a cut, and a room of its name on the other.
+    /// A private group is created on one side of a partition, and a room with its name on the
+    /// other.
     GroupAcrossCut = "group-across-cut": rooms::a_group_is_made_across_a_cut,
-    /// Somebody is put out of a room, and his program asks again to join it.
+    /// A user is kicked, and their program retries an earlier join.
     JoinedAgain = "joined-again": again::a_join_is_asked_for_again,
-    /// Somebody has come back to a room, and a program of his asks again to leave it.
+    /// A user rejoins a room, and one of their programs retries an earlier leave.
     LeftAgain = "left-again": again::a_leave_is_asked_for_again,
-    /// A line is said by somebody whose server knows of a suspension, and comes where that is not known.
+    /// A message from a server that knows of a suspension reaches a server that doesn't.
     LineBeforeSuspension = "line-before-suspension": doors::a_line_comes_before_a_suspension,
-    /// Somebody asks to join a room that he is in, is put out, and his program asks again.
+    /// A member asks to join again, is kicked, and their program retries that request.
     MemberJoinsAgain = "member-joins-again": again::a_member_asks_to_join_again,
     /// An outsider tries to take the former name of a private room.
     FormerPrivateName = "former-private-name": privacy::an_outsider_wants_a_former_name,
@@ -139,27 +141,28 @@ scenes! {
     ResetAcrossCut = "reset-across-cut": reset::a_link_is_used_on_both_sides,
 }
 
-/// Something that is played in a world.
+/// A scenario that is scheduled in a world.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Play {
-    /// What.
+    /// The kind of scenario.
     pub scene: Scene,
-    /// The source of all chance in it.
+    /// The seed of its random choices.
     pub luck: u64,
 }
 
-/// Why a play does not go on.
+/// Why a scenario stops early.
 enum Stop {
-    /// Somebody is missing for it, or something did not happen in time: nothing is proven.
+    /// A participant is unavailable, or something timed out. Nothing is proven.
     Off,
-    /// A rule was broken.
+    /// An invariant was violated.
     Broken(Failure),
 }
 
 type Played<T = ()> = Result<T, Stop>;
 
 impl Play {
-    /// The plays of a seed's world. From luck of its own, so that everything else of the seed stays the same.
+    /// The scenarios of a seed's world. They use a separate generator, so that the rest of the
+    /// world stays the same.
     pub(crate) fn draw(seed: u64) -> Vec<Self> {
         let mut rng = Rng::new(!seed.rotate_left(16));
         if !rng.one_in(PLAYS_ONE_IN) {
@@ -167,7 +170,7 @@ impl Play {
         }
         let mut play = || {
             let scene = Scene::ALL[rng.below(Scene::ALL.len() as u64) as usize];
-            // Small enough for a number in a file.
+            // Small enough for a TOML integer.
             Self { scene, luck: rng.below(1 << 32) }
         };
         let first = play();
@@ -177,7 +180,7 @@ impl Play {
 }
 
 impl World {
-    /// Plays what is planned, one after the other.
+    /// Runs the scheduled scenarios in order.
     pub(crate) fn play(&mut self) -> Result<(), Failure> {
         for Play { scene, luck } in self.plays.clone() {
             let mut stage = Stage { world: self, rng: Rng::new(luck) };
@@ -194,18 +197,18 @@ impl World {
     }
 }
 
-/// Plays everything in a world without faults, where each play comes to its end.
+/// Runs every scenario in a world without faults, where each must complete.
 ///
 /// # Errors
-/// A rule was broken, or a play was not played.
+/// An invariant was violated, or a scenario did not complete.
 pub fn in_peace(seed: u64) -> Result<(), Failure> {
     let mut rng = Rng::new(seed);
-    // One way for each log: a cut holds something up, and all others are still heard.
+    // Use one feed per log, so that a cut delays only that log and the others still arrive.
     let (feeds, start) = (Feeds::Some(NonZeroU8::MIN), Start::Pruned);
     let delay_micros = (50 + rng.below(1000), 1 + rng.below(2000));
     let mesh = Mesh { start, ..Mesh::default() };
     let swarm = Swarm { delay_micros, feeds, mesh, ..Swarm::calm(3, 2) };
-    // A play that depends on the moment is played more than once.
+    // A timing-dependent scenario runs more than once.
     let often = std::iter::repeat_n(Scene::NameForTwo, 4);
     let all = Scene::IN_PEACE.iter().copied().chain(often);
     let plays = all.map(|scene| Play { scene, luck: rng.below(1 << 32) }).collect();

@@ -1,4 +1,4 @@
-//! Who has a name.
+//! Scenarios on claiming names.
 
 use chatty_core::chat::features::register::Register;
 use chatty_core::chat::features::{Nick, Released as _};
@@ -11,26 +11,26 @@ use super::stage::Stage;
 use super::visitors::{Guest, Visitor};
 use super::{Played, Stop};
 
-/// The password of all who register.
+/// The password of every registered user.
 pub(super) const PASSWORD: &str = "correct horse";
 
-/// That somebody registers a name.
+/// The request to register a name.
 pub(super) fn register(name: &str) -> Register {
     Register { name: name.into(), password: Secret::new(PASSWORD), device: "laptop".into() }
 }
 
-/// How somebody asks for a name.
+/// How a user claims a name.
 #[derive(Clone, Copy)]
 enum Way {
-    /// He gives it when he comes.
+    /// They request it when they attach.
     Comes,
-    /// He changes his name to it.
+    /// They change their name to it.
     Renames,
-    /// He registers it.
+    /// They register it.
     Registers,
 }
 
-/// Somebody who is about to ask for a name.
+/// A user who is about to claim a name.
 struct Claimant {
     who: Visitor,
     way: Way,
@@ -61,7 +61,7 @@ impl Claimant {
         stage.request(self.who, asked);
     }
 
-    /// Whether he is told that it is his.
+    /// Whether the server granted them the name.
     fn has(&self, stage: &mut Stage<'_>, name: &str) -> Played<bool> {
         let answer = match self.way {
             Way::Comes => {
@@ -83,13 +83,13 @@ impl Claimant {
     }
 }
 
-/// While their servers hear each other, exactly one is told yes.
+/// While their servers are connected, exactly one of two claims succeeds.
 pub(super) fn two_ask(stage: &mut Stage<'_>) -> Played {
     let [a, other] = stage.servers()?;
     let b = if stage.rng.one_in(4) { a } else { other };
     let [first, second] = [Claimant::at(stage, a)?, Claimant::at(stage, b)?];
     let name = format!("crown{}", first.request.0);
-    // Their own names are known everywhere, and nothing else is under way.
+    // Wait until their current names are known everywhere and nothing else is in flight.
     stage.all_know(&[a, b])?;
     let bond = stage.bond(a, b).ok_or(Stop::Off)?;
     first.asks(stage, &name);
@@ -116,7 +116,7 @@ pub(super) fn two_ask(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// Everybody was told his present name.
+    /// Checks that every user was told their current name.
     fn know_their_names(&self, n: usize, people: &[Guest]) -> Played {
         for guest in people {
             let (told, has) = (self.name_told(guest.id), self.rooms(n)?.nick(guest.account));
@@ -129,8 +129,8 @@ impl Stage<'_> {
     }
 }
 
-/// Two servers that hear each other only through a third one may both say yes, for now. Then one of the two has the
-/// name, on both, and the other one is told.
+/// Two servers that are connected only through a third may both grant a name provisionally.
+/// Afterwards, both agree on one holder, and the other user is told.
 pub(super) fn two_ask_where_a_link_is_missing(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let people = [stage.guest(a)?, stage.guest(b)?];
@@ -161,8 +161,8 @@ pub(super) fn two_ask_where_a_link_is_missing(stage: &mut Stage<'_>) -> Played {
     stage.know_their_names(a, &people)
 }
 
-/// Two sides of a cut both say yes. When they hear each other again the first who asked keeps the name, and the other
-/// one is told.
+/// Both sides of a partition grant a name. After it heals, the first claimant keeps the name, and
+/// the other is told.
 pub(super) fn two_ask_across_a_cut(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let people = [stage.guest(a)?, stage.guest(b)?];
@@ -184,7 +184,8 @@ pub(super) fn two_ask_across_a_cut(stage: &mut Stage<'_>) -> Played {
     stage.know_their_names(a, &people)
 }
 
-/// A registered name belongs to its holder, though somebody else asked for it first where that could not be known.
+/// A registered name belongs to its holder, even if someone else claimed it earlier across a
+/// partition.
 pub(super) fn the_second_registers(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (guest, person) = (stage.guest(a)?, stage.guest(b)?);

@@ -1,4 +1,4 @@
-//! Who looks after a room, and what becomes of it.
+//! Scenarios on a room's roles and lifecycle.
 
 use std::time::Duration;
 
@@ -25,17 +25,17 @@ use super::stage::Stage;
 use super::visitors::Guest;
 use super::{Played, Stop};
 
-/// How many changes are made at once.
+/// How many changes are made concurrently.
 const CHANGES: usize = 24;
-/// How long after its room was deleted a name is free, with a little more for clocks that differ.
+/// How long after a room's deletion its name becomes free, with a margin for clock skew.
 const FREE_WITHIN: Duration = Duration::from_secs(10);
-/// How often somebody tries whether it is free.
+/// The interval between attempts to take the name.
 const TRY_PERIOD: Duration = Duration::from_millis(500);
-/// Longer than clocks may differ.
+/// Longer than the allowed clock skew.
 const LONG_AGO: Duration = Duration::from_secs(5);
 
 impl Stage<'_> {
-    /// Somebody makes another one op, or not.
+    /// Grants or revokes a moderator role.
     fn appoints(&mut self, who: &Guest, room: &str, whom: &Guest, rank: Rank) -> Played {
         let mid = self.mid();
         let role = |request| {
@@ -48,7 +48,8 @@ impl Stage<'_> {
         }
     }
 
-    /// A room whose founder is at one server, with an op there and one at another.
+    /// Creates a room with its founder and a moderator at one server, and a second moderator at
+    /// another.
     fn with_ops(&mut self, [a, b]: [usize; 2]) -> Played<(RoomId, String, [Guest; 3])> {
         let people = [self.guest(a)?, self.guest(a)?, self.guest(b)?];
         let (room, name) = self.makes_room(&people[0])?;
@@ -64,7 +65,7 @@ impl Stage<'_> {
         Ok((room, name, people))
     }
 
-    /// The same where the two ops have demoted each other, each at his server before that heard of the other.
+    /// The same, after the two moderators have demoted each other on opposite sides of a partition.
     fn with_former_ops(&mut self, [a, b]: [usize; 2]) -> Played<(RoomId, String, [Guest; 3])> {
         let (room, name, people) = self.with_ops([a, b])?;
         let [_, one, other] = &people;
@@ -77,7 +78,7 @@ impl Stage<'_> {
         Ok((room, name, people))
     }
 
-    /// These people have these ranks in a room, as far as these servers know.
+    /// Checks that these servers give these users these roles in a room.
     fn have_ranks(
         &self,
         servers: [usize; 2],
@@ -97,14 +98,15 @@ impl Stage<'_> {
     }
 }
 
-/// Two ops who demote each other at two servers at once are both out, and the founder remains.
+/// Two moderators who demote each other concurrently at two servers both lose the role, and the
+/// founder remains.
 pub(super) fn two_ops_demote_each_other(stage: &mut Stage<'_>) -> Played {
     let servers = stage.servers()?;
     stage.with_former_ops(servers).map(drop)
 }
 
-/// He can hand the room over. When nobody is left in it who looks after it, and not before, the owner of the cluster
-/// can appoint an op.
+/// The founder can then transfer the room. The cluster's owner can appoint a moderator once none is
+/// left in it, and not before.
 pub(super) fn nobody_is_left(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (room, name, people) = stage.with_former_ops([a, b])?;
@@ -125,8 +127,8 @@ pub(super) fn nobody_is_left(stage: &mut Stage<'_>) -> Played {
     stage.have_ranks([a, b], room, &people, [Rank::Op, Rank::Founder, Rank::Op])
 }
 
-/// A founder and two ops change what they can at two servers, without waiting for answers. When the world is healed,
-/// all servers must have the same result.
+/// A founder and two moderators make random changes at two servers without waiting for answers.
+/// After healing, all servers must have the same result.
 pub(super) fn much_is_changed_at_once(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let (room, name, people) = stage.with_ops([a, b])?;
@@ -145,7 +147,7 @@ pub(super) fn much_is_changed_at_once(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// Something that an op may ask.
+    /// A random moderation request.
     fn change(&mut self, request: RequestId, room: RoomId, name: &str, guest: &Guest) -> Request {
         let (mid, whom) = (self.mid(), Whom::Account(guest.account));
         let rng = &mut self.rng;
@@ -170,7 +172,7 @@ impl Stage<'_> {
     }
 }
 
-/// While a server is away no room is deleted.
+/// No room can be deleted while a server is unreachable.
 pub(super) fn a_room_is_deleted_while_a_server_is_away(stage: &mut Stage<'_>) -> Played {
     let [a, away] = stage.servers()?;
     let host = stage.guest(a)?;
@@ -191,7 +193,8 @@ pub(super) fn a_room_is_deleted_while_a_server_is_away(stage: &mut Stage<'_>) ->
     }
 }
 
-/// Somebody who uses a deleted room's name makes another room. It has neither the members nor the lines of the old one.
+/// Using a deleted room's name creates a new room, with neither the members nor the messages of the
+/// old one.
 pub(super) fn a_room_is_made_again(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let [founder, member, next] = [stage.guest(a)?, stage.guest(b)?, stage.guest(b)?];
@@ -223,7 +226,8 @@ pub(super) fn a_room_is_made_again(stage: &mut Stage<'_>) -> Played {
     Ok(())
 }
 
-/// A line reaches the room it was written to, though that was renamed and another room has its old name by then.
+/// A message reaches the room that it was written for, even if that was renamed and another room
+/// now has its old name.
 pub(super) fn a_name_is_given_on(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let [founder, next, writer] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
@@ -243,8 +247,8 @@ pub(super) fn a_name_is_given_on(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// A server may die when the others have heard only a part of its log. No part of it lets a stranger join a private
-    /// group.
+    /// A server may crash when its peers have only a prefix of its log. Checks that no prefix lets
+    /// an outsider join a private group.
     fn had_closed_groups(&self, n: usize, stranger: &Guest) -> Played {
         let server = &self.world.servers[n];
         let (log, mut heard) = (Log::of(server.origin), Rooms::default());
@@ -262,7 +266,8 @@ impl Stage<'_> {
     }
 }
 
-/// If nobody knows yet that a private group has a name, somebody who joins by that name is in another room.
+/// A user who joins by a private group's name, at a server that doesn't know of the group yet, ends
+/// up in a different room.
 pub(super) fn a_group_is_made_across_a_cut(stage: &mut Stage<'_>) -> Played {
     let [a, b] = stage.servers()?;
     let [founder, friend, stranger] = [stage.guest(a)?, stage.guest(a)?, stage.guest(b)?];
@@ -289,7 +294,7 @@ pub(super) fn a_group_is_made_across_a_cut(stage: &mut Stage<'_>) -> Played {
 }
 
 impl Stage<'_> {
-    /// Somebody joins a room of that name as soon as there can be one.
+    /// Joins a room with this name as soon as the name is free.
     fn is_free_again(&mut self, who: &Guest, name: &str) -> Played<RoomId> {
         let until = self.world.time + FREE_WITHIN;
         while self.world.time < until {

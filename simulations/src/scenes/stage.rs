@@ -1,4 +1,4 @@
-//! The stage of the plays: the servers of a world in which everything else goes on.
+//! The context of a scenario: control over the servers of a world that otherwise keeps running.
 
 use std::time::Duration;
 
@@ -12,19 +12,19 @@ use chatty_core::time::Key;
 use super::{Played, Stop};
 use crate::world::{Failure, World};
 
-/// How long something may take; then the play is off.
+/// The timeout of each wait, after which the scenario is inconclusive.
 const PATIENCE: Duration = Duration::from_secs(4);
-/// How often it is checked.
+/// How often a condition is checked.
 const LOOK: Duration = Duration::from_millis(1);
 
-/// See the module.
+/// The world and the randomness of a running scenario.
 pub(super) struct Stage<'a> {
     pub(super) world: &'a mut World,
-    /// What is left to chance in a play.
+    /// The scenario's random generator.
     pub(super) rng: Rng,
 }
 
-/// What a server had written by some moment.
+/// A prefix of a server's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct News {
     log: Log,
@@ -32,14 +32,14 @@ pub(super) struct News {
 }
 
 impl News {
-    /// Up to the event with that key.
+    /// The prefix up to the event with this key.
     pub(super) fn with(key: Key) -> Self {
         let event = key.event();
         Self { log: event.log, upto: event.seq }
     }
 }
 
-/// How two servers are linked, and how many names each has given only for now.
+/// The links between two servers, and how many names each has granted provisionally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Bond {
     links: Vec<u64>,
@@ -48,29 +48,29 @@ pub(super) struct Bond {
 }
 
 impl Stage<'_> {
-    /// A rule is broken.
+    /// Reports a violated invariant.
     pub(super) fn broken(&self, what: String) -> Stop {
         Stop::Broken(Failure { what, at: self.world.time })
     }
 
-    /// What a server is called.
+    /// A server's name.
     pub(super) fn slot(&self, n: usize) -> &Slot {
         &self.world.servers[n].slot
     }
 
-    /// Lives on for this long.
+    /// Runs the world for this long.
     pub(super) fn pass(&mut self, span: Duration) -> Played {
         let end = self.world.time + span;
         self.world.go_to(end).map_err(Stop::Broken)
     }
 
-    /// Lives on for up to this many milliseconds.
+    /// Runs the world for a random time of up to `ms` milliseconds.
     pub(super) fn pause(&mut self, ms: u64) -> Played {
         let micros = self.rng.below(ms * 1000);
         self.pass(Duration::from_micros(micros))
     }
 
-    /// Lives on until something holds. In the turmoil it may never.
+    /// Runs the world until a condition holds, which may never happen during faults.
     pub(super) fn until(&mut self, holds: impl Fn(&Self) -> bool) -> Played {
         let end = self.world.time + PATIENCE;
         while !holds(self) {
@@ -82,7 +82,7 @@ impl Stage<'_> {
         Ok(())
     }
 
-    /// This many different servers that take clients.
+    /// Picks `N` different servers that accept clients.
     pub(super) fn servers<const N: usize>(&mut self) -> Played<[usize; N]> {
         let world = &*self.world;
         let is_ready = |n: &usize| {
@@ -97,7 +97,7 @@ impl Stage<'_> {
         Ok([(); N].map(|()| ready.swap_remove(self.rng.below(ready.len() as u64) as usize)))
     }
 
-    /// What a server has written by now.
+    /// Everything that a server has written so far.
     pub(super) fn news(&self, n: usize) -> News {
         let server = &self.world.servers[n];
         let log = Log::of(server.origin);
@@ -110,23 +110,23 @@ impl Stage<'_> {
         replica.is_some_and(|replica| replica.durable().upto(news.log) >= news.upto)
     }
 
-    /// Whether they are on any disk: what all have lost binds nobody.
+    /// Whether the events are on any disk. Events that all servers have lost have no effect.
     pub(super) fn is_somewhere(&self, news: News) -> bool {
         self.world.servers.iter().any(|server| server.disk.upto(news.log) >= news.upto)
     }
 
-    /// Lives on until a server has heard of that.
+    /// Runs the world until a server has these events.
     pub(super) fn hears(&mut self, n: usize, news: News) -> Played {
         self.until(|stage| stage.knows(n, news))
     }
 
-    /// Lives on until these servers know all that each of them has written.
+    /// Runs the world until these servers have everything that each of them has written.
     pub(super) fn all_know(&mut self, servers: &[usize]) -> Played {
         let news: Vec<News> = servers.iter().map(|n| self.news(*n)).collect();
         self.until(|stage| servers.iter().all(|n| news.iter().all(|news| stage.knows(*n, *news))))
     }
 
-    /// Lives on until a server is linked with all others, and has heard what they hold.
+    /// Runs the world until a server is linked to all others and knows what they hold.
     pub(super) fn hears_all(&mut self, n: usize) -> Played {
         let others = self.world.swarm.servers - 1;
         self.until(|stage| {
@@ -135,23 +135,23 @@ impl Stage<'_> {
         })
     }
 
-    /// The rooms as a server has them.
+    /// A server's view of the rooms.
     pub(super) fn rooms(&self, n: usize) -> Played<&Rooms> {
         self.world.servers[n].replica.as_ref().map(|replica| replica.rooms()).ok_or(Stop::Off)
     }
 
-    /// Nothing arrives between two servers any more.
+    /// Blocks the traffic between two servers.
     pub(super) fn cut(&mut self, a: usize, b: usize) {
         self.world.block(a, b, None);
         self.world.block(b, a, None);
     }
 
-    /// Nothing arrives at a server from any other one, or at others from it.
+    /// Blocks the traffic between a server and all others.
     pub(super) fn cut_off(&mut self, n: usize) {
         (0..self.world.swarm.servers).filter(|other| *other != n).for_each(|m| self.cut(n, m));
     }
 
-    /// The connection between two servers breaks, and they cannot make another.
+    /// Breaks the link between two servers and prevents a new one.
     pub(super) fn unlink(&mut self, a: usize, b: usize) {
         self.cut(a, b);
         let ends = [a.min(b), a.max(b)];
@@ -161,7 +161,7 @@ impl Stage<'_> {
         }
     }
 
-    /// All reach each other again, as far as the play is concerned.
+    /// Removes all blocks that the scenario created.
     pub(super) fn mend(&mut self) {
         let cut = self.world.blocked.iter().filter(|(_, causes)| causes.contains(&None));
         for (from, to) in cut.map(|(way, _)| *way).collect::<Vec<_>>() {
@@ -169,8 +169,9 @@ impl Stage<'_> {
         }
     }
 
-    /// How two servers are linked. While that stays the same, each of them hears of every claim at the other one before
-    /// it gives a name. `None` if they are not linked, or if something else divides them.
+    /// The state of the links between two servers. While it is unchanged, each learns of the
+    /// other's claims before granting a name. Returns `None` if they are not linked or something
+    /// else separates them.
     pub(super) fn bond(&self, a: usize, b: usize) -> Option<Bond> {
         let world = &*self.world;
         let ends = [a.min(b), a.max(b)];
@@ -187,7 +188,8 @@ impl Stage<'_> {
         (is_sound && (a == b || !links.is_empty())).then_some(Bond { links, runs, for_now })
     }
 
-    /// Whether no clock was ever off by more than is allowed: the stamps of such a clock would stay.
+    /// Whether no clock has ever exceeded the allowed skew. Such a clock's timestamps would
+    /// persist.
     pub(super) fn is_timely(&self) -> bool {
         self.world.clock_off_until.is_none()
     }

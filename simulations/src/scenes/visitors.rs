@@ -1,4 +1,4 @@
-//! Visitors: bare sessions at chosen servers. What they ask arrives at once, and so does what they are told.
+//! Visitors: bare sessions at chosen servers. Their requests and answers have no network delay.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,14 +19,14 @@ use super::stage::{News, Stage};
 use super::{Played, Stop};
 use crate::world::World;
 
-/// How often a busy server is asked again.
+/// How often a request to a busy server is retried.
 const TRIES: usize = 30;
 
-/// A visitor, by the number of his session.
+/// A visitor, identified by their session ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Visitor(u64);
 
-/// A visitor who has an account.
+/// A visitor with an account.
 #[derive(Clone, Debug)]
 pub(super) struct Guest {
     pub(super) id: Visitor,
@@ -39,7 +39,7 @@ pub(super) struct Guest {
 #[derive(Debug, Default)]
 pub(crate) struct Visitors(BTreeMap<u64, Visit>);
 
-/// Where one is, and what he was told.
+/// A visitor's server and the items that they have received.
 #[derive(Debug)]
 struct Visit {
     server: usize,
@@ -49,7 +49,7 @@ struct Visit {
 }
 
 impl World {
-    /// A server tells somebody something. Returns whether that is a visitor.
+    /// Delivers an item to a session if it is a visitor's, and returns whether it is.
     pub(crate) fn tell_visitor(
         &mut self,
         n: usize,
@@ -58,7 +58,7 @@ impl World {
         cost: usize,
     ) -> bool {
         let Some(visit) = self.visitors.0.get_mut(&session) else { return false };
-        // A clone of his server has nobody to tell it to.
+        // A clone of the visitor's server has no connection to them.
         if visit.server == n {
             visit.told.push(Arc::clone(item));
             self.give(n, Input::Drained(SessionId(session), cost));
@@ -66,7 +66,7 @@ impl World {
         true
     }
 
-    /// A server ends a visit.
+    /// Handles a server ending a visitor's session.
     pub(crate) fn end_visit(&mut self, n: usize, session: u64) {
         if let Some(visit) = self.visitors.0.get_mut(&session)
             && visit.server == n
@@ -76,7 +76,7 @@ impl World {
         }
     }
 
-    /// All visitors go.
+    /// Disconnects all visitors.
     pub(super) fn end_visits(&mut self) {
         for (session, visit) in std::mem::take(&mut self.visitors.0) {
             if visit.up && self.servers[visit.server].run == visit.run {
@@ -91,7 +91,7 @@ impl Stage<'_> {
         self.world.visitors.0.get(&who.0)
     }
 
-    /// Whether his session lives.
+    /// Whether the visitor's session is alive.
     pub(super) fn is_there(&self, who: Visitor) -> bool {
         self.visit_of(who).is_some_and(|visit| {
             let server = &self.world.servers[visit.server];
@@ -99,7 +99,7 @@ impl Stage<'_> {
         })
     }
 
-    /// Somebody connects to a server.
+    /// Connects a new visitor to a server.
     pub(super) fn visit(&mut self, n: usize) -> Visitor {
         let session = self.world.next_id();
         let run = self.world.servers[n].run;
@@ -109,7 +109,7 @@ impl Stage<'_> {
         Visitor(session)
     }
 
-    /// He asks something.
+    /// Sends a request.
     pub(super) fn request(&mut self, who: Visitor, request: Request) {
         let here = self.visit_of(who).map(|visit| visit.server).filter(|_| self.is_there(who));
         if let Some(n) = here {
@@ -117,18 +117,18 @@ impl Stage<'_> {
         }
     }
 
-    /// A number for a request, which no other one has.
+    /// A unique request ID.
     pub(super) fn request_id(&mut self) -> RequestId {
         RequestId(self.world.next_id())
     }
 
-    /// A name for a change or a message, by the right time.
+    /// A unique ID for a change or a message, with the true time.
     pub(super) fn mid(&mut self) -> Mid {
         let unique = self.world.next_id();
         Mid::at(self.wall_ms(), unique.into())
     }
 
-    /// The right time, in unix milliseconds.
+    /// The true time in Unix milliseconds.
     pub(super) fn wall_ms(&self) -> u64 {
         kit::WALL_MS + self.world.time.as_micros() / 1000
     }
@@ -137,18 +137,19 @@ impl Stage<'_> {
         self.visit_of(who)?.told.iter().find_map(|item| pick(item))
     }
 
-    /// Waits for the first thing of a kind that he is told. If his session ends before, the play is off.
+    /// Waits for the first matching item. The scenario is inconclusive if the session ends first.
     pub(super) fn told<T>(&mut self, who: Visitor, pick: impl Fn(&Item) -> Option<T>) -> Played<T> {
         self.until(|stage| stage.find(who, &pick).is_some() || !stage.is_there(who))?;
         self.find(who, &pick).ok_or(Stop::Off)
     }
 
-    /// The answer to a request.
+    /// Waits for the answer to a request.
     pub(super) fn answer(&mut self, who: Visitor, request: RequestId) -> Played<Item> {
         self.told(who, |item| (item.request() == request).then(|| item.clone()))
     }
 
-    /// Has him ask until he has an answer. If a server cannot do it now, the play is off.
+    /// Sends a request and retries it while the server is busy. The scenario is inconclusive if the
+    /// server is unable to handle it.
     pub(super) fn ask(&mut self, who: Visitor, ask: impl Fn(RequestId) -> Request) -> Played<Item> {
         for _ in 0..TRIES {
             let request = self.request_id();
@@ -166,13 +167,13 @@ impl Stage<'_> {
         Err(Stop::Off)
     }
 
-    /// The same for a feature. The request keeps its name, however often it is repeated.
+    /// The same for a feature request, which keeps its ID across retries.
     pub(super) fn ask_feature<F: Feature>(&mut self, who: Visitor, feature: &F) -> Played<Item> {
         let mid = self.mid();
         self.ask(who, |request| kit::asked(request, mid, feature))
     }
 
-    /// He does something that he may do. Returns what his server has written by then.
+    /// Performs an action that should be allowed. Returns the server's log position afterwards.
     pub(super) fn does<F: Feature>(&mut self, who: Visitor, feature: &F) -> Played<News> {
         match self.ask_feature(who, feature)? {
             Item::Done(_) | Item::RoomOpened(_) => self.news_at(who),
@@ -180,12 +181,12 @@ impl Stage<'_> {
         }
     }
 
-    /// He opens a room.
+    /// Opens a room.
     pub(super) fn opens(&mut self, who: Visitor, room: &str, mode: Mode) -> Played<Item> {
         self.ask(who, |request| Request::from(Open { request, room: room.into(), last: 5, mode }))
     }
 
-    /// He makes a room by joining it. Gives its id and its name.
+    /// Creates a room by joining it. Returns its ID and name.
     pub(super) fn makes_room(&mut self, who: &Guest) -> Played<(RoomId, String)> {
         let name = format!("vault{}", self.request_id().0);
         match self.opens(who.id, &name, Mode::Join)? {
@@ -194,7 +195,7 @@ impl Stage<'_> {
         }
     }
 
-    /// He says something in a room, under that id.
+    /// Sends a message with this ID to a room.
     pub(super) fn says(&mut self, who: Visitor, room: &str, text: &str, mid: Mid) -> Played<Item> {
         self.sends(who, &Target::Room(room.into()), text, mid)
     }
@@ -213,7 +214,7 @@ impl Stage<'_> {
         })
     }
 
-    /// Whether he was ever shown a message of that text.
+    /// Whether the visitor has ever received a message with this text.
     pub(super) fn was_shown(&self, who: Visitor, text: &str) -> bool {
         let says = |line: &Line| match line.event.body() {
             Some(Body::Msg(message)) => message.text == text,
@@ -224,12 +225,12 @@ impl Stage<'_> {
         self.find(who, shows).is_some()
     }
 
-    /// The name that he was told last to have.
+    /// The name that the visitor was last told they have.
     pub(super) fn name_told(&self, who: Visitor) -> Option<&str> {
         self.visit_of(who)?.told.iter().rev().find_map(|item| name_in(item))
     }
 
-    /// He leaves a room for good.
+    /// Leaves a room, which ends the membership.
     pub(super) fn leaves(&mut self, who: Visitor, room: &str) -> Played {
         let mode = CloseMode::Leave;
         let leaves = |request| Request::from(Close { request, room: room.into(), mode });
@@ -239,7 +240,7 @@ impl Stage<'_> {
         }
     }
 
-    /// He attaches.
+    /// Sends the attach request.
     pub(super) fn attaches(&mut self, who: Visitor, nick: Option<&str>, token: &[u8]) {
         let attach = Attach {
             minor: CLIENT_MINOR,
@@ -252,7 +253,7 @@ impl Stage<'_> {
         self.request(who, Request::Attach(attach));
     }
 
-    /// The answer when he attaches.
+    /// Waits for the answer to the attach request.
     pub(super) fn let_in(&mut self, who: Visitor) -> Played<Result<Welcome, Refused>> {
         let at_the_door = |item: &Item| match item {
             Item::Welcome(welcome) => Some(Ok(welcome.clone())),
@@ -265,7 +266,7 @@ impl Stage<'_> {
         }
     }
 
-    /// A guest comes to a server, under a name that nobody else has.
+    /// Attaches a new guest with a unique name to a server.
     pub(super) fn guest(&mut self, n: usize) -> Played<Guest> {
         let id = self.visit(n);
         let nick = format!("visitor{}", id.0);
@@ -274,14 +275,14 @@ impl Stage<'_> {
         Ok(Guest { id, account: welcome.account, nick: welcome.nick, token: welcome.token })
     }
 
-    /// What his server has written by now.
+    /// The current log position of the visitor's server.
     fn news_at(&self, who: Visitor) -> Played<News> {
         let visit = self.visit_of(who).filter(|_| self.is_there(who));
         visit.map(|visit| self.news(visit.server)).ok_or(Stop::Off)
     }
 }
 
-/// The lines in something that is told.
+/// The timeline entries in an item.
 fn lines_of(item: &Item) -> &[Line] {
     match item {
         Item::Event(shown) => std::slice::from_ref(&shown.line),
@@ -292,7 +293,7 @@ fn lines_of(item: &Item) -> &[Line] {
     }
 }
 
-/// The name that somebody is told to have.
+/// The name that an item assigns to its recipient.
 fn name_in(item: &Item) -> Option<&str> {
     match item {
         Item::Welcome(welcome) => Some(&welcome.nick),
@@ -301,7 +302,7 @@ fn name_in(item: &Item) -> Option<&str> {
     }
 }
 
-/// Whether that refusal is about the server, and not about the request.
+/// Whether a refusal is caused by the server's state rather than by the request.
 fn is_unable(refused: &Refused) -> bool {
     [Code::NotReady, Code::ClockSkew, Code::Storage].contains(&refused.code)
 }

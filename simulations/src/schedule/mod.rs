@@ -1,8 +1,8 @@
-//! A run as data: what the world is made of, and what happens to it when.
+//! A run as data: the world's parameters, and what happens to it when.
 //!
-//! A seed draws a schedule, and living through it depends on nothing else. A run tells which strikes happened, and so
-//! gives a schedule without chance in it. From that, things can be taken out ([`shrink`]), and it can be written down
-//! and replayed ([`text`]).
+//! A seed generates a schedule, and running it depends on nothing else. A run records which faults
+//! were injected, which yields a schedule without randomness. That can be minimized ([`shrink`]),
+//! and saved and replayed ([`text`]).
 
 pub mod shrink;
 pub mod text;
@@ -16,142 +16,143 @@ use chatty_core::time::Time;
 use crate::faults::{Fault, Swarm};
 use crate::scenes::Play;
 
-/// One in this many lines and reads is moved to the busy room.
+/// One in this many messages and reads is moved to the busy room.
 const BUSY_ONE_IN: u64 = 4;
 
-/// One seed in this many draws each of the kinds of fault that came later: about as many as draw one of the others.
+/// One seed in this many enables each of the later kinds of fault, about as many as enable one of
+/// the others.
 const LATER_ONE_IN: u64 = 8;
-/// The strength of each of these can be drawn at least up to this.
+/// The lowest value of the maximum strength of those faults.
 const LATER_HARDEST: u64 = 60;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {
-    /// What the world is made of.
+    /// The world's parameters.
     pub swarm: Swarm,
-    /// The source of all chance.
+    /// The seed of all randomness during the run.
     pub luck: u64,
-    /// What happens, in order of time.
+    /// The entries, in time order.
     pub entries: Vec<Entry>,
-    /// Whether strikes that cannot happen are drawn again.
+    /// Whether injections that cannot happen are retried.
     pub redraws: Redraws,
-    /// A fault of the world itself, to see whether the checks find it.
+    /// A fault in the simulator itself, to test that the checks detect it.
     pub plant: Option<Plant>,
-    /// The scenes that are played from the beginning on, one after the other.
+    /// The scenarios, which run in order from the start.
     pub plays: Vec<Play>,
 }
 
-/// What becomes of a strike that finds nobody.
+/// What happens to an injection that finds no target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Redraws {
-    /// It strikes another one, or later.
+    /// It is retried later with another target.
     Again,
-    /// Nothing.
+    /// It is dropped.
     Never,
 }
 
-/// A fault of the world itself. No seed draws one.
+/// A fault in the simulator itself. No seed generates one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Plant {
-    /// Disks say that something is synced, and a crash takes it away.
+    /// Disks report data as synced, but a crash loses it.
     LyingDisk,
 }
 
-/// What happens at some moment.
+/// One scheduled event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When, since all clients were in their rooms.
+    /// The time since all clients were in their rooms.
     pub at: Duration,
-    /// What.
+    /// The event.
     pub what: Planned,
 }
 
-/// What may be planned.
+/// The kinds of scheduled event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Planned {
-    /// A fault.
+    /// A fault injection.
     Strike(Strike),
-    /// A person does something.
+    /// A user's action.
     Act(Act),
 }
 
-/// A fault that begins.
+/// A scheduled fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Strike {
-    /// Which.
+    /// The kind of fault.
     pub fault: Fault,
-    /// Whom it strikes, if it strikes a server.
+    /// The target, if it affects a server.
     pub server: usize,
-    /// The other end, if it strikes a way.
+    /// The other end, if it affects a link.
     pub other: usize,
-    /// Whom it strikes, if it strikes a client.
+    /// The target, if it affects a client.
     pub client: usize,
-    /// For how long.
+    /// How long it lasts.
     pub long: Duration,
-    /// How hard: 1 to 100.
+    /// Its strength, from 1 to 100.
     pub hard: u8,
-    /// What is left to chance in it comes from this.
+    /// The seed of its random choices.
     pub luck: u64,
 }
 
-/// A person does something.
+/// A user's scheduled action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Act {
-    /// Who.
+    /// The user.
     pub client: usize,
-    /// What.
+    /// The action.
     pub does: Does,
 }
 
-/// What a person may do.
+/// The actions that a user can take.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Does {
-    /// Says something in a room.
+    /// Sends a message to a room.
     Says {
-        /// Which.
+        /// The room.
         room: usize,
-        /// How safe it must be.
+        /// The required durability.
         level: Level,
-        /// How long it is, besides its name.
+        /// The length of the text, excluding its unique prefix.
         length: usize,
     },
-    /// Says something to somebody.
+    /// Sends a direct message.
     Tells {
-        /// To whom.
+        /// The recipient.
         client: usize,
-        /// How safe it must be.
+        /// The required durability.
         level: Level,
-        /// How long it is, beside its name.
+        /// The length of the text, excluding its unique prefix.
         length: usize,
     },
-    /// Reads the newest lines of a room.
+    /// Reads a room's newest entries.
     Reads {
-        /// Which.
+        /// The room.
         room: usize,
-        /// How many.
+        /// The number of entries.
         lines: u32,
     },
-    /// Goes by another name.
+    /// Changes their name.
     Renames(u64),
     /// Sets the topic of the busy room.
     Topic(u64),
-    /// Puts somebody out of the busy room.
+    /// Kicks a user from the busy room.
     Kicks(usize),
-    /// Comes into the busy room.
+    /// Joins the busy room.
     Enters,
-    /// Says something in the busy room.
+    /// Sends a message to the busy room.
     Calls {
-        /// How safe it must be.
+        /// The required durability.
         level: Level,
-        /// How long it is, beside its name.
+        /// The length of the text, excluding its unique prefix.
         length: usize,
     },
-    /// Reads this many of the newest lines of the busy room.
+    /// Reads this many of the busy room's newest entries.
     Looks(u32),
 }
 
 impl Schedule {
-    /// The schedule of a seed.
+    /// Generates the schedule of a seed.
     pub fn draw(seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let mut swarm = Swarm::draw(&mut rng);
@@ -160,7 +161,7 @@ impl Schedule {
         let mut entries = Vec::new();
         for _ in 0..swarm.strikes {
             let (fault, hard) = swarm.faults[rng.below(swarm.faults.len() as u64) as usize];
-            // Late enough to be hit by it, early enough to be hit again.
+            // Leave time after the fault for it to take effect and to be followed by another.
             let at = Duration::from_micros(rng.below(span - span / 8));
             let strike = Strike::draw(&mut rng, &swarm, fault, hard);
             entries.push(Entry { at, what: Planned::Strike(strike) });
@@ -176,20 +177,20 @@ impl Schedule {
         Self { swarm, luck, entries, redraws: Redraws::Again, plant: None, plays }
     }
 
-    /// Whether a fault of that kind is in it.
+    /// Whether it contains a fault of this kind.
     pub(crate) fn has(&self, fault: Fault) -> bool {
         let is_it = |entry: &Entry| matches!(&entry.what, Planned::Strike(s) if s.fault == fault);
         self.entries.iter().any(is_it)
     }
 
-    /// How many strikes are in it.
+    /// The number of injections.
     pub fn strikes(&self) -> usize {
         self.entries.iter().filter(|entry| matches!(entry.what, Planned::Strike(_))).count()
     }
 }
 
-/// Moves some of what people say and read to the busy room, where others are put out. From luck of its own, so that
-/// everything else of a seed stays the same.
+/// Moves some messages and reads to the busy room, where users are kicked. It uses a separate
+/// generator, so that the rest of the schedule stays the same.
 fn go_busy(seed: u64, entries: &mut [Entry]) {
     let mut rng = Rng::new(!seed);
     for entry in entries {
@@ -204,8 +205,8 @@ fn go_busy(seed: u64, entries: &mut [Entry]) {
     }
 }
 
-/// Draws kinds of fault that came after the others. From luck of its own, so that everything else of a seed stays the
-/// same. Most seeds draw none.
+/// Adds the kinds of fault that were introduced later. It uses a separate generator, so that the
+/// rest of the schedule stays the same. Most seeds get none.
 fn strike_more(seed: u64, swarm: &mut Swarm, entries: &mut Vec<Entry>) {
     let mut rng = Rng::new(!seed.rotate_left(32));
     let span = u64::try_from(swarm.turmoil.as_micros()).unwrap_or(u64::MAX);
@@ -235,14 +236,14 @@ impl Strike {
             client: 0,
             long: Duration::from_micros(long),
             hard,
-            // Small enough for a number in a file.
+            // Small enough for a TOML integer.
             luck: rng.below(1 << 32),
         };
         strike.aim(rng, swarm);
         strike
     }
 
-    /// Draws whom it strikes.
+    /// Chooses the targets at random.
     pub(crate) fn aim(&mut self, rng: &mut Rng, swarm: &Swarm) {
         let servers = swarm.servers as u64;
         self.server = rng.below(servers) as usize;
@@ -250,7 +251,7 @@ impl Strike {
         self.client = rng.below(swarm.clients as u64) as usize;
     }
 
-    /// How long, in microseconds.
+    /// The duration in microseconds.
     pub(crate) fn micros(&self) -> u64 {
         u64::try_from(self.long.as_micros()).unwrap_or(u64::MAX)
     }
@@ -277,19 +278,19 @@ impl Act {
     }
 }
 
-/// A fault that happened.
+/// A fault that was injected.
 #[derive(Clone, Debug)]
 pub struct Happened {
-    /// What was drawn, aimed as it struck.
+    /// The injection, with its actual targets.
     pub strike: Strike,
-    /// When it was to strike, since all clients were in their rooms.
+    /// Its scheduled time, since all clients were in their rooms.
     pub planned: Duration,
-    /// When it began.
+    /// When it started.
     pub from: Time,
-    /// When it ended, as far as it has a length.
+    /// When it ended, if it has a duration.
     pub until: Time,
-    /// Which servers it struck.
+    /// The affected servers.
     pub servers: Vec<usize>,
-    /// Which client it struck.
+    /// The affected client.
     pub client: Option<usize>,
 }

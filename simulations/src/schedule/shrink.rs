@@ -1,8 +1,8 @@
-//! Shortens a schedule that fails: whatever can be taken out, so that it still fails for the same reason, is taken out
-//! (delta debugging: Zeller and Hildebrandt, 2002).
+//! Minimizes a failing schedule by removing everything that isn't needed for it to fail for the
+//! same reason (delta debugging: Zeller and Hildebrandt, 2002).
 //!
-//! Chance has a stream for each server, way and client, so most of what is left goes on as it did. If it does not, a
-//! few other streams are tried.
+//! Each server, route and client has its own random stream, so most of the remainder behaves as
+//! before. If it doesn't, a few other seeds are tried.
 
 use std::time::Duration;
 
@@ -10,20 +10,20 @@ use super::{Entry, Planned, Schedule};
 use crate::faults::{BOUNDS, Swarm};
 use crate::world::{Failure, World};
 
-/// How many other streams of chance are tried for a shorter schedule.
+/// How many other seeds are tried for a smaller schedule.
 const LUCKS: u64 = 2;
 
 /// The result of shrinking.
 pub struct Shrunk {
-    /// A short schedule that fails.
+    /// A minimized schedule that fails.
     pub schedule: Schedule,
-    /// How.
+    /// Its failure.
     pub failure: Failure,
-    /// Runs that it took.
+    /// The number of runs that shrinking took.
     pub runs: usize,
 }
 
-/// Shortens it within this many runs. `None` if it does not fail at all.
+/// Shrinks a schedule within `runs_max` runs. Returns `None` if it doesn't fail.
 pub fn shrink(schedule: &Schedule, runs_max: usize) -> Option<Shrunk> {
     let failure = fails(schedule)?;
     let kind = failure.kind();
@@ -56,7 +56,7 @@ impl Shrinker {
         self.best.runs >= self.runs_max
     }
 
-    /// Takes a schedule if it fails for the same reason, perhaps with other luck.
+    /// Adopts a candidate if it fails for the same reason, possibly with another seed.
     fn accepts(&mut self, candidate: Schedule) -> bool {
         if candidate == self.best.schedule {
             return false;
@@ -81,7 +81,7 @@ impl Shrinker {
         self.accepts(candidate)
     }
 
-    /// Takes out what happens: what is played, all of one client, then runs of entries, halving them.
+    /// Removes scenarios, then each client's actions, then ranges of entries of halving size.
     fn entries(&mut self) {
         for nth in (0..self.best.schedule.plays.len()).rev() {
             let mut candidate = self.best.schedule.clone();
@@ -111,7 +111,7 @@ impl Shrinker {
         }
     }
 
-    /// Makes the world smaller: fewer servers and clients, plain bounds, a shorter turmoil.
+    /// Simplifies the world: fewer servers and clients, default limits, and a shorter fault period.
     fn world(&mut self) {
         let plain = Swarm::calm(3, 1);
         let best = |shrinker: &Self| shrinker.best.schedule.clone();
@@ -153,7 +153,7 @@ impl Shrinker {
         }
     }
 
-    /// Makes strikes shorter and softer.
+    /// Makes the faults shorter and weaker.
     fn strikes(&mut self) {
         for nth in 0..self.best.schedule.entries.len() {
             for part in [8_u8, 2] {
@@ -161,7 +161,7 @@ impl Shrinker {
                 if let Some(Entry { what: Planned::Strike(strike), .. }) =
                     candidate.entries.get_mut(nth)
                 {
-                    // Whole microseconds: a file has no more.
+                    // Use whole microseconds, the precision of a schedule file.
                     strike.long = Duration::from_micros(strike.micros() / u64::from(part));
                     strike.hard = (strike.hard / part).max(1);
                     self.accepts(candidate);
@@ -172,7 +172,7 @@ impl Shrinker {
 }
 
 impl Schedule {
-    /// Whether nobody in it is missing from its world.
+    /// Whether every server, client and room that it refers to exists.
     fn is_possible(&self) -> bool {
         let (servers, clients, rooms) = (self.swarm.servers, self.swarm.clients, self.swarm.rooms);
         self.entries.iter().all(|entry| match &entry.what {

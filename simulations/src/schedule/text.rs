@@ -1,5 +1,5 @@
-//! A schedule as a file: TOML, a line for each thing that happens, times in seconds since all
-//! clients were in their rooms.
+//! Schedules as TOML files, with one line per entry. Times are in seconds since all clients were in
+//! their rooms.
 
 use std::fmt::Write as _;
 use std::num::NonZeroU8;
@@ -14,17 +14,17 @@ use super::{Act, Does, Entry, Planned, Plant, Redraws, Schedule, Strike};
 use crate::faults::{BOUNDS, Fault, Swarm};
 use crate::scenes::{Play, Scene};
 
-/// The format written; others are refused.
+/// The format version. Others are rejected.
 const FORMAT: u32 = 1;
 
-/// A schedule, and how it should end.
+/// A schedule and its expected outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Written {
-    /// What happens.
+    /// The schedule.
     pub schedule: Schedule,
-    /// What is or was wrong, for people.
+    /// A description of what is or was wrong.
     pub why: String,
-    /// The kind of failure it must end in; `None`: it must keep all rules.
+    /// The kind of failure that it must end in, or `None` if it must pass.
     pub fails: Option<String>,
 }
 
@@ -81,7 +81,7 @@ struct Line {
 }
 
 impl Written {
-    /// As a file.
+    /// Serializes the file.
     pub fn write(&self) -> String {
         let Schedule { swarm, luck, entries, plant, plays, .. } = &self.schedule;
         let mut out = String::new();
@@ -147,10 +147,10 @@ impl Written {
         Ok(())
     }
 
-    /// From a file.
+    /// Parses a file.
     ///
     /// # Errors
-    /// What is wrong with it, in words.
+    /// A description of what is wrong with it.
     pub fn parse(text: &str) -> Result<Self, String> {
         let file: File = toml::from_str(text).map_err(|error| error.to_string())?;
         if file.format != FORMAT {
@@ -214,13 +214,13 @@ impl World {
 }
 
 fn seconds(value: f64) -> Result<Duration, String> {
-    // To the microsecond: what was written is read again as it was.
+    // Round to the microsecond, so that values round-trip.
     let whole = Duration::try_from_secs_f64(value).map_err(|error| format!("{value}: {error}"))?;
     let micros = (whole.as_nanos() + 500) / 1000;
     Ok(Duration::from_micros(u64::try_from(micros).unwrap_or(u64::MAX)))
 }
 
-/// What is played, each with its luck.
+/// Writes the scenarios with their seeds.
 fn write_plays(out: &mut String, plays: &[Play]) -> std::fmt::Result {
     if plays.is_empty() {
         return Ok(());
@@ -356,14 +356,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_written_is_read_again() {
+    fn schedule_round_trips() {
         for seed in 1..200 {
             let mut schedule = Schedule::draw(seed);
             schedule.redraws = Redraws::Never;
             let why = "a \"quoted\" reason,\nof two lines".to_string();
             let written = Written { schedule, why, fails: Some("a # kind".into()) };
             let mut read = Written::parse(&written.write()).expect("a file of our own");
-            // How many strikes there were of each kind is not written: the strikes are.
+            // The file holds the injections, but not the list of enabled faults.
             let (drawn, again) = (&written.schedule.swarm, &mut read.schedule.swarm);
             assert_eq!((again.messages, again.strikes), (drawn.messages, drawn.strikes));
             again.faults.clone_from(&drawn.faults);
@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn nonsense_is_refused_in_words() {
+    fn invalid_file_is_rejected_with_reason() {
         let good = Written { schedule: Schedule::draw(1), why: String::new(), fails: None }.write();
         for (from, to, says) in [
             ("format = 1", "format = 2", "format 2"),

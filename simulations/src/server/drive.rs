@@ -1,4 +1,4 @@
-//! A server's driver: when its loop runs, what reaches it, and how its wishes are carried out.
+//! A simulated server's driver: schedules its loop, delivers its inputs and performs its outputs.
 
 use std::time::Duration;
 
@@ -22,13 +22,13 @@ use crate::schedule::Plant;
 use crate::strike::bites::Place;
 use crate::world::{Action, World};
 
-/// How often floors are set if not everything is kept: runs are short.
+/// How often retention cutoffs are set. It is short because runs are.
 const FLOOR_PERIOD: Duration = Duration::from_millis(1500);
 
-/// How soon it is written what people have read; by default it takes half an hour.
+/// How soon read markers are persisted. The default is half an hour.
 const MARKS_WAIT: Duration = Duration::from_secs(30);
 
-/// How soon a refused write is tried again.
+/// The delay before a failed write is retried.
 const DISK_RETRY_MICROS: u64 = 200_000;
 
 impl World {
@@ -89,7 +89,7 @@ impl World {
         self.tick_soon(n);
     }
 
-    /// Something for a server's loop.
+    /// Queues an input for a server's loop.
     pub(crate) fn give(&mut self, n: usize, input: Input) {
         if self.servers[n].is_alive() {
             self.servers[n].inbox.push_back(input);
@@ -122,7 +122,7 @@ impl World {
         }
     }
 
-    /// A turn of a server's loop.
+    /// One iteration of a server's loop.
     pub(crate) fn tick(&mut self, n: usize, run: u64) -> Result<(), String> {
         let now = self.now_of(n);
         let server = &mut self.servers[n];
@@ -280,7 +280,7 @@ impl World {
         found.map_or(Ok(()), |why| self.on_damage(n, &why))
     }
 
-    /// The process ends at once. A write under way may have happened or not: both must do.
+    /// Kills the process. A write in progress may or may not complete, and both must be safe.
     pub(crate) fn kill(&mut self, n: usize) {
         let written = self.luck.of(Stream::Server(n)).one_in(2);
         if !self.servers[n].is_alive() {

@@ -1,29 +1,29 @@
-//! Which strikes had an effect. A way that was cut while nothing went over it, or a slow disk that nobody wrote to, has
-//! tested nothing, and does not count as a fault.
+//! Tracks which injections had an effect. A cut route that carried no traffic, or a slow disk that
+//! nobody wrote to, has tested nothing and doesn't count as a fault.
 
 use std::collections::BTreeMap;
 
 use crate::faults::{Counts, Fault};
 use crate::world::World;
 
-/// What became of a strike.
+/// The outcome of an injection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Fate {
-    /// It never began: there was nobody to strike.
+    /// It never started, because it had no target.
     Missed,
-    /// It began, and has changed nothing.
+    /// It started but changed nothing.
     Idle,
     /// It changed something.
     Happened,
 }
 
-/// The strike that caused something; none in a scene that is made by hand.
+/// The injection that caused something, or `None` in a scripted scenario.
 pub(crate) type Cause = Option<usize>;
 
-/// Where a fault is felt.
+/// Where a fault takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Place {
-    /// On the way from one server to another.
+    /// On the route from one server to another.
     Way(usize, usize),
     /// At a server.
     Server(usize),
@@ -32,7 +32,7 @@ pub(crate) enum Place {
 }
 
 impl Fault {
-    /// Whether its beginning is all of it: the server is dead, or its connection is.
+    /// Whether starting the fault is already its effect, as when a server or a connection dies.
     const fn bites_at_once(self) -> bool {
         match self {
             Self::Crash
@@ -78,19 +78,20 @@ impl Fault {
 }
 
 impl World {
-    /// Something is late, lost or refused there, because of the last strike of that kind.
+    /// Records that the last injection of this kind delayed, dropped or refused something at this
+    /// site.
     pub(crate) fn bite(&mut self, fault: Fault, place: Place) {
         self.bite_by(self.causes.get(&(fault, place)).copied());
     }
 
-    /// Something is different because of a strike.
+    /// Records that an injection had an effect.
     pub(crate) fn bite_by(&mut self, cause: Cause) {
         if let Some(plan) = cause.and_then(|nth| self.plan.get_mut(nth)) {
             plan.fate = Fate::Happened;
         }
     }
 
-    /// A fault has begun at these.
+    /// Records that a fault has started at these servers and this client.
     pub(super) fn begun(&mut self, nth: usize, servers: &[usize], client: Option<usize>) {
         let plan = &mut self.plan[nth];
         let fault = plan.strike.fault;
@@ -107,7 +108,7 @@ impl World {
         self.causes.extend(places.into_iter().map(|place| ((fault, place), nth)));
     }
 
-    /// How many strikes of each kind had which fate.
+    /// The number of injections of each kind, by outcome.
     pub(crate) fn fates(&self) -> BTreeMap<Fate, Counts> {
         let mut fates: BTreeMap<Fate, Counts> = BTreeMap::new();
         for plan in &self.plan {

@@ -1,5 +1,5 @@
-//! The certificate of a server ends: nobody makes a new connection with it, in either direction, and existing ones
-//! stay. A server that is alone then checks its clock against it.
+//! A server's certificate expires. New connections to and from it fail, and existing ones stay. An
+//! isolated server then checks its clock against the certificate.
 
 use chatty_core::io::Input;
 
@@ -7,15 +7,15 @@ use super::Relent;
 use crate::schedule::Strike;
 use crate::world::{Action, World};
 
-/// Strikes at least this hard leave the server without links.
+/// Injections stronger than this also break the server's links.
 const ALONE: u8 = 50;
-/// How long a renewed certificate is good.
+/// The validity of a renewed certificate.
 const RENEWED_MS: u64 = 90 * 24 * 3600 * 1000;
 
-/// A certificate that has ended.
+/// An expired certificate.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Expired {
-    /// When, in unix milliseconds.
+    /// The expiry time in Unix milliseconds.
     ends_ms: u64,
     strike: usize,
 }
@@ -37,7 +37,7 @@ impl World {
         true
     }
 
-    /// The driver tells when the certificate is good.
+    /// Reports the certificate's validity period to the server, as the driver does.
     pub(crate) fn tell_certificate(&mut self, n: usize) {
         if let Some(Expired { ends_ms, .. }) = self.servers[n].expired {
             self.give(n, Input::Certificate(0, ends_ms));
@@ -51,18 +51,19 @@ impl World {
         }
     }
 
-    /// Whether two servers take each other's certificates. One whose own has ended cannot tell whether
-    /// its clock is wrong, and takes another that has (decision 0010).
+    /// Whether two servers accept each other's certificates. A server whose own has expired cannot
+    /// tell whether its clock is wrong, so it accepts another expired one (decision 0010).
     pub(crate) fn certificates_fit(&self, a: usize, b: usize) -> bool {
         self.servers[a].expired.is_some() == self.servers[b].expired.is_some()
     }
 
-    /// A connection was not made because of a certificate.
+    /// Records that a certificate prevented a connection.
     pub(crate) fn bite_by_certificate(&mut self, n: usize) {
         self.bite_by(self.servers[n].expired.map(|expired| expired.strike));
     }
 
-    /// If a server is linked to no majority, and its clock says that its certificate has ended, it writes nothing.
+    /// Checks that a server writes nothing if it has no quorum and its certificate has expired by
+    /// its clock.
     pub(crate) fn check_outside(&mut self, n: usize) -> Result<(), String> {
         let now = self.now_of(n);
         let run = self.servers[n].run;

@@ -1,4 +1,4 @@
-//! What is done to clients: cut off, reset at a random or at the worst moment, slow, killed.
+//! Client faults: cut off, reset at a random or the worst moment, slow, or killed.
 
 use super::{Relent, Struck};
 use crate::person::Loses;
@@ -18,7 +18,7 @@ impl World {
         }
     }
 
-    /// The connection breaks when the next answer to a message is sent, and the answer is lost.
+    /// Breaks the connection when the next acknowledgement is sent, so that it is lost.
     pub(super) fn arm_answer(&mut self, p: usize, nth: usize) -> Struck {
         if self.people[p].loses_answer.is_some() {
             return Struck::No;
@@ -28,7 +28,7 @@ impl World {
     }
 
     pub(super) fn slow_client(&mut self, p: usize, strike: &Strike) -> bool {
-        // An item takes it up to 50 ms.
+        // Each item takes the client up to 50 ms.
         self.people[p].slow = (u64::from(strike.hard) * 500, self.time + strike.long);
         true
     }

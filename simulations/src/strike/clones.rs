@@ -1,8 +1,9 @@
-//! A machine that is cloned with its memory: one run of one log goes on twice, on two disks.
+//! A machine is cloned with its memory, so one run of one log continues twice, on two disks.
 //!
-//! The world knows which of the two made what, and so what nobody may have: a log with events of both. The operator
-//! does what `docs/troubleshooting.md` says about `FORK`: he stops the clone, starts the original again, wipes the servers that
-//! hold the clone's copy, one at a time, and restarts those that reported it.
+//! The world knows which machine produced each event, so it can check that no log mixes events of
+//! both. The operator follows the `FORK` procedure in `docs/trouble.md`: stop the clone, restart
+//! the original, wipe the servers that hold the clone's version one at a time, and restart those
+//! that reported the fork.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,7 +23,7 @@ use crate::schedule::Strike;
 use crate::server::Server;
 use crate::world::{Action, World};
 
-/// Time between two things that the operator does.
+/// The time between two actions of the operator.
 const OPERATOR: Duration = Duration::from_secs(1);
 
 /// The two machines of one run.
@@ -38,30 +39,32 @@ pub(crate) struct Fork {
     log: Log,
     place: usize,
     clone: usize,
-    /// How many events both have in common.
+    /// The number of events that both have in common.
     common: u64,
-    /// What each made after them.
+    /// The events that each produced after those.
     made: BTreeMap<(Run, u64), Arc<Event>>,
     strike: usize,
-    /// Whether a server has reported it: the operator reads that.
+    /// Whether a server has reported the fork, which the operator reads.
     said: bool,
     /// When the clone was stopped.
     ended: Option<Time>,
-    /// When the operator last did something about it.
+    /// When the operator last acted on it.
     done: Time,
-    /// Whom he last wiped because of it.
+    /// The server that the operator last wiped because of it.
     wiped: Option<usize>,
-    /// Since when all others have heard what the original's disk holds. The clone may have announced more of it.
+    /// Since when all other servers have known what the original's disk holds. The clone may have
+    /// announced more.
     judged: Option<Time>,
 }
 
 impl Fork {
-    /// Whether that event belongs to that run. An erased one keeps its place in the chain.
+    /// Whether an event belongs to this side. An erased event keeps its hash in the chain.
     fn is_of(&self, run: Run, event: &Event) -> bool {
         self.made.get(&(run, event.seq)).is_some_and(|made| made.chain(0) == event.chain(0))
     }
 
-    /// Whose events a log has after the common ones. An event that both made alike belongs to both.
+    /// The sides that a log's events after the common prefix belong to. An event that both produced
+    /// identically belongs to both.
     fn runs_of(&self, entries: &[Entry]) -> BTreeSet<Run> {
         let common = usize::try_from(self.common).unwrap_or(usize::MAX);
         let apart = entries.get(common..).unwrap_or(&[]);
@@ -71,8 +74,8 @@ impl Fork {
 }
 
 impl World {
-    /// The machine goes on twice. The clone does not have the connections. After hard strikes some servers hear only
-    /// one of the two.
+    /// Clones a machine, without its connections. With a strong injection, some servers can reach
+    /// only one of the two.
     pub(super) fn clone_machine(&mut self, nth: usize, strike: &Strike) -> bool {
         let (n, clone) = (strike.server, self.servers.len());
         if !self.is_well(n) || !self.may_lose_a_disk() || clone + 1 >= NAMES_MAX {
@@ -122,7 +125,8 @@ impl World {
         true
     }
 
-    /// The clone was stopped for good: the original is started again, if it is still that run.
+    /// Handles the clone being stopped for good. The original is restarted if it is still the same
+    /// run.
     pub(super) fn end_clone(&mut self, clone: usize) {
         let time = self.time;
         let Some(fork) = self.forks.iter_mut().find(|fork| fork.clone == clone) else { return };
@@ -133,12 +137,12 @@ impl World {
         }
     }
 
-    /// Whether a log was ever one of two.
+    /// Whether a log was ever forked.
     pub(crate) fn is_forked(&self, log: Log) -> bool {
         self.forks.iter().any(|fork| fork.log == log)
     }
 
-    /// Whether somebody holds what only the other run made.
+    /// For each server, the sides that its copy of the log belongs to.
     fn differs(&self, fork: &Fork) -> Vec<BTreeSet<Run>> {
         let none = Vec::new();
         let entries = |server: &Server| {
@@ -148,8 +152,8 @@ impl World {
         self.originals().map(entries).collect()
     }
 
-    /// Whether nothing is left of it: the clone is gone, all hold one of the two versions, and nobody refuses the log
-    /// any more.
+    /// Whether the fork is repaired: the clone is gone, all servers hold the same version, and none
+    /// refuses the log.
     fn is_mended(&self, fork: &Fork) -> bool {
         let refuses = |server: &Server| {
             let replica = server.replica.as_ref();
@@ -162,13 +166,14 @@ impl World {
             && !self.originals().any(refuses)
     }
 
-    /// Whether all that a clone leaves behind is known by now: an original that is accused says so.
+    /// Whether all consequences of clones are known by now, including whether the original is
+    /// reported as rolled back.
     pub(super) fn are_clones_judged(&self) -> bool {
         let known = |fork: &Fork| fork.judged.is_some_and(|at| at + OPERATOR <= self.time);
         self.forks.iter().all(known) && self.open_forks().is_empty()
     }
 
-    /// Whether all others have heard all that the disk of a server holds.
+    /// Whether all other servers know everything that this server's disk holds.
     fn is_heard(&self, n: usize) -> bool {
         let hears = |other: usize| {
             let replica = self.servers[other].replica.as_ref();
@@ -183,17 +188,17 @@ impl World {
         (0..self.swarm.servers).filter(|other| *other != n).all(hears)
     }
 
-    /// Logs of which there are two, still.
+    /// The logs that are still forked.
     pub(crate) fn open_forks(&self) -> BTreeSet<Log> {
         self.forks.iter().filter(|fork| !self.is_mended(fork)).map(|fork| fork.log).collect()
     }
 
-    /// The runs that went on twice, mended or not.
+    /// The runs that were forked, repaired or not.
     pub(crate) fn cloned(&self) -> impl Iterator<Item = Origin> + '_ {
         self.forks.iter().map(|fork| fork.log.origin)
     }
 
-    /// Those of which a server has not seen both versions.
+    /// The forked logs of which a server has not seen both versions.
     pub(crate) fn unseen_forks(&self, place: usize) -> BTreeSet<Log> {
         let here = self.servers.iter().filter(|server| server.place == place);
         let runs: Vec<_> = here.filter_map(|server| server.replica.as_ref()).collect();
@@ -202,9 +207,9 @@ impl World {
         forks
     }
 
-    /// The operator reads `FORK`: he wipes the servers that hold the clone's copy, then restarts those that refuse the
-    /// log. If a server gets the clone's copy back from another one, that is the one to keep. Then he wipes those that
-    /// hold the original's.
+    /// Simulates the operator's response to `FORK`: wipe the servers that hold the clone's version,
+    /// then restart those that refuse the log. If a wiped server gets the clone's version back from
+    /// another, that version is kept, and the servers with the original's are wiped instead.
     pub(crate) fn end_forks(&mut self) {
         for nth in 0..self.forks.len() {
             let Fork { place, ended, judged, .. } = self.forks[nth];
@@ -242,10 +247,10 @@ impl World {
         }
     }
 
-    /// Writes down what the two runs make.
+    /// Records the events that each side produces.
     ///
     /// # Errors
-    /// One of them gave one number two contents.
+    /// One side produced two different events with the same sequence number.
     pub(crate) fn note_made(&mut self, n: usize, output: &Output) -> Result<(), String> {
         let own = Log::of(self.servers[n].origin);
         for fork in self.forks.iter_mut().filter(|fork| fork.log == own) {
@@ -271,7 +276,7 @@ impl World {
         Ok(())
     }
 
-    /// A batch is on a disk: no server may mix two versions of a log.
+    /// Checks after a write that a server doesn't mix the two versions of a log.
     pub(crate) fn check_unmixed(&self, n: usize) -> Result<(), String> {
         for fork in &self.forks {
             let Some(entries) = self.servers[n].disk.logs().get(&fork.log) else { continue };
@@ -283,7 +288,7 @@ impl World {
         Ok(())
     }
 
-    /// A server reports that a log has two versions.
+    /// Handles a server's report that a log has two versions.
     pub(crate) fn on_fork_said(&mut self, n: usize, what: &str) -> Result<(), String> {
         let named = |fork: &&mut Fork| what.contains(&fork.log.to_string());
         let Some(fork) = self.forks.iter_mut().find(named) else {
@@ -296,7 +301,7 @@ impl World {
         Ok(())
     }
 
-    /// A run that has noticed another one of its name writes nothing more until it is restarted.
+    /// Checks that a run that has detected its own fork writes nothing more until it restarts.
     pub(crate) fn check_twin(&mut self, n: usize) -> Result<(), String> {
         let server = &mut self.servers[n];
         let own = Log::of(server.origin);
@@ -314,8 +319,8 @@ impl World {
         Ok(())
     }
 
-    /// Messages that the runs of cloned machines took while they ran twice, and whether they are gone:
-    /// they were in the copy that was wiped.
+    /// The messages that cloned machines accepted while forked, and whether each was in the version
+    /// that was wiped.
     pub(crate) fn of_twins(&self) -> BTreeMap<(RoomId, Mid), Kept> {
         let mut all = BTreeMap::new();
         for fork in &self.forks {
@@ -333,11 +338,11 @@ impl World {
     }
 }
 
-/// What became of an event that was made while a run went on twice.
+/// The outcome of an event that was produced during a fork.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kept {
-    /// Its copy of the log was kept.
+    /// Its version of the log was kept.
     There,
-    /// Its copy was wiped, as the operator is told to.
+    /// Its version was wiped, as the procedure requires.
     Wiped,
 }

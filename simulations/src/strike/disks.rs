@@ -1,5 +1,5 @@
-//! What is done to disks: lost, put back, damaged. One at a time: the next one can be lost after the last replaced disk
-//! has caught up.
+//! Disk faults: lost, rolled back or damaged. They occur one at a time: the next disk can be lost
+//! once the last replacement has caught up.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use crate::disk::Disk;
 use crate::luck::Stream;
 use crate::world::{Action, World};
 
-/// How soon a disk that was put back is accused, if it lacks what it had announced.
+/// How soon a rolled-back disk is detected, if it lacks events that it had announced.
 const JUDGED: Duration = Duration::from_secs(1);
 
 impl World {
-    /// The servers of the configuration; copies of disks are not.
+    /// The configured servers, excluding copies.
     pub(crate) fn originals(&self) -> impl Iterator<Item = &crate::server::Server> {
         self.servers.iter().take(self.swarm.servers)
     }
@@ -43,7 +43,7 @@ impl World {
         })
     }
 
-    /// Whether one disk may be lost: no other one is being repaired.
+    /// Whether this server's disk may be lost, because no other is being repaired.
     pub(super) fn others_are_whole(&self, n: usize) -> bool {
         let whole = |(other, server): (usize, &crate::server::Server)| {
             let sound = server.disk.standing() == Standing::Sound && server.disk.rot.is_none();
@@ -53,8 +53,8 @@ impl World {
             && (self.is_caught_up() || self.replaced.as_ref().is_some_and(|(of, _)| *of == [n]))
     }
 
-    /// The new disk is empty, or holds a backup of some server. The backup is of this moment, and the others go on
-    /// until it is restored. Of five servers `other` may lose its disk as well.
+    /// Replaces a disk with an empty one or with some server's backup. The backup is taken now, and
+    /// the others continue until it is restored. With five servers, `other` may lose its disk too.
     pub(super) fn wipe(&mut self, n: usize, other: usize, long: u64) -> bool {
         if !self.may_lose_a_disk() {
             return false;
@@ -70,7 +70,7 @@ impl World {
         true
     }
 
-    /// Half of the time, if two disks are a minority.
+    /// True half of the time, if two disks are a minority.
     fn may_lose_another(&mut self, n: usize) -> bool {
         let minority = (self.swarm.servers - 1) / 2;
         self.is_many()
@@ -79,7 +79,8 @@ impl World {
             && self.luck.of(Stream::Strike).one_in(2)
     }
 
-    /// Half of the time, of any server. The first edition had no backups, and drew nothing here.
+    /// Half of the time, a backup of a random server. The first edition had no backups and drew
+    /// nothing here.
     fn draw_backup(&mut self) -> Option<Disk> {
         if !self.is_many() {
             return None;
@@ -97,7 +98,7 @@ impl World {
         self.later(long, Action::Start { server: n });
     }
 
-    /// Disks lost something: they have caught up when they hold what there is now.
+    /// Records that disks lost data. They have caught up once they hold everything that exists now.
     pub(super) fn owe(&mut self, lost: &[usize]) {
         let mut owed = Vector::new();
         let forked = self.open_forks();
@@ -110,7 +111,7 @@ impl World {
         self.replaced = Some((lost.to_vec(), owed));
     }
 
-    /// Somebody copies a data folder, to put it back later. It counts when it is put back.
+    /// Copies a data folder to restore it later. The injection counts when it is restored.
     pub(super) fn keep_disk(&mut self, n: usize, nth: usize) -> Struck {
         let kept = Box::new(self.servers[n].disk.clone());
         let id = self.servers[n].id;
@@ -149,14 +150,14 @@ impl World {
         }
     }
 
-    /// The operator reads that a disk was rolled back, and wipes it.
+    /// Simulates the operator wiping a disk that is reported as rolled back.
     pub(super) fn readmit(&mut self, n: usize) {
         if self.servers[n].disk.standing() == Standing::RolledBack {
             self.replace_disk(n, 100_000);
         }
     }
 
-    /// A server notices damage: it keeps of each log what comes before it, and starts again.
+    /// A server detects damage, keeps each log's prefix before it, and restarts.
     pub(super) fn damage(&mut self, n: usize, nth: usize) -> bool {
         if !self.may_lose_a_disk() {
             return false;

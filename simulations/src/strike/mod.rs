@@ -1,5 +1,5 @@
-//! Making faults happen. Each kind is an arm of [`World::begin`]; what it does to servers, disks,
-//! ways and clients is in the file of that name.
+//! Fault injection. Each kind is a match arm of [`World::inject`]. Its effects on servers, disks,
+//! routes and clients are in the file of that name.
 
 pub(crate) mod bites;
 pub(crate) mod certificates;
@@ -26,10 +26,10 @@ use crate::luck::Stream;
 use crate::schedule::{Happened, Redraws, Strike};
 use crate::world::{Action, World};
 
-/// How often a strike that cannot happen is drawn again.
+/// How often an injection that finds no target is retried.
 const TRIES_MAX: u8 = 20;
 
-/// A strike of this run.
+/// An injection of this run.
 #[derive(Clone, Debug)]
 pub(crate) struct Plan {
     strike: Strike,
@@ -39,14 +39,14 @@ pub(crate) struct Plan {
     fate: Fate,
 }
 
-/// Whether a fault began.
+/// Whether a fault started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Struck {
     /// It did.
     Yes,
-    /// It will when the event comes for which it waits.
+    /// It will start when the event that it waits for occurs.
     Waits,
-    /// There was nobody to strike.
+    /// It had no target.
     No,
 }
 
@@ -56,13 +56,13 @@ impl From<bool> for Struck {
     }
 }
 
-/// The end of a fault, or its next turn.
+/// The end of a fault, or its next step.
 #[derive(Clone, Debug)]
 pub(crate) enum Relent {
     Unblock(usize, usize, Cause),
-    /// A way that flaps is cut again by that strike, for this many microseconds.
+    /// This injection cuts a flapping route again, for this many microseconds.
     CutAgain(usize, usize, usize, u64),
-    /// Nothing arrives anywhere because of that strike, for this many microseconds.
+    /// This injection stalls the whole network again, for this many microseconds.
     BlipAgain(usize, u64),
     Resume(usize),
     /// A server that was told to stop has stopped.
@@ -71,42 +71,42 @@ pub(crate) enum Relent {
     FastDisk(usize),
     EmptyDisk(usize),
     Uncut(usize, Cause),
-    /// The older state of a disk is put back, for that strike.
+    /// This injection restores the older state of a disk.
     RollBack(usize, ServerId, Box<Disk>, usize),
-    /// The operator looks at a server.
+    /// The operator checks a server.
     Readmit(usize),
-    /// The copy of a disk is found and stopped.
+    /// A copy of a server is discovered and stopped.
     EndCopy(usize),
-    /// A drain is given up.
+    /// A drain is cancelled.
     GiveUpDrain(usize),
-    /// A client that died begins again.
+    /// A crashed client restarts.
     Return(usize),
-    /// A server that was upgraded by that strike writes something new.
+    /// A server that this injection upgraded writes an event of an unknown kind.
     WriteUnknown(usize, usize),
-    /// The server has the version again that it had before that strike.
+    /// The server returns to the version that it had before this injection.
     Downgrade(usize, usize),
-    /// A server is started again as a release of that minor version.
+    /// A server restarts as a release with this minor version.
     Install(usize, u16),
-    /// A feature tries to change something, by that luck.
+    /// A feature attempts a change, chosen by this seed.
     Change(u64),
-    /// A server's certificate, which ended by that strike, is renewed.
+    /// The certificate that this injection expired is renewed.
     Renew(usize, usize),
     /// All servers are asked to verify their disks.
     Verify,
     /// A server that was busy is asked again.
     VerifyAgain(u64),
-    /// The run of a server that found damage is over.
+    /// A server that detected damage has stopped and salvages its disk.
     CutOut(usize, u64),
 }
 
 impl World {
-    /// Something should strike then.
+    /// Schedules an injection.
     pub(crate) fn plan(&mut self, at: Time, strike: Strike) {
         self.plan.push(Plan { strike, at, tries: 0, fate: Fate::Missed });
         self.at(at, Action::Strike(self.plan.len() - 1));
     }
 
-    /// A strike as the first edition drew it: when it happens.
+    /// Generates an injection at the moment it happens, as the first edition did.
     pub(crate) fn on_late_strike(&mut self, fault: Fault) {
         if !self.turmoil {
             return;
@@ -123,7 +123,7 @@ impl World {
         self.try_strike(self.plan.len() - 1);
     }
 
-    /// It is time for a strike.
+    /// Handles an injection that is due.
     pub(crate) fn on_strike(&mut self, nth: usize) {
         if !self.turmoil {
             return;
@@ -137,7 +137,7 @@ impl World {
         }
     }
 
-    /// A strike that could not happen is drawn again: with another victim, and a little later.
+    /// Reschedules an injection that found no target, slightly later and with new targets.
     fn draw_again(&mut self, nth: usize) {
         let plan = &mut self.plan[nth];
         if plan.tries >= TRIES_MAX {
@@ -158,7 +158,7 @@ impl World {
         struck
     }
 
-    /// A fault has begun.
+    /// Records that a fault has started.
     pub(crate) fn struck(&mut self, nth: usize) {
         let Plan { strike, at, .. } = self.plan[nth].clone();
         let (from, until) = (self.time, self.time + strike.long);
@@ -210,7 +210,7 @@ impl World {
         }
     }
 
-    /// A fault begins, if there is somebody to strike.
+    /// Starts a fault, if it has a target.
     fn begin(&mut self, nth: usize) -> Struck {
         let strike = self.plan[nth].strike.clone();
         let (n, m, p) = (strike.server, strike.other, strike.client);

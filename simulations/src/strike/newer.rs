@@ -1,6 +1,7 @@
-//! A server of a newer minor version: besides the usual ones it sends frames and writes events of kinds that the others
-//! do not know. They skip the frames. They keep, count, pass on and hash the events, and show them to nobody. (No
-//! release writes such events, but if one does by mistake, no log may break.)
+//! A server of a newer minor version, which also sends frames and writes events of kinds that the
+//! others don't know. They skip the frames. They store, count, relay and hash the events, but
+//! deliver them to no client. No release writes such events, but if one does by mistake, no log may
+//! break.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,12 +21,12 @@ use crate::person::{BUSY_ROOM, room_name};
 use crate::schedule::Strike;
 use crate::world::{Action, World};
 
-/// Strikes at least this hard last as long as the world.
+/// Injections stronger than this last for the rest of the run.
 const FOR_GOOD: u8 = 80;
 /// One in this many frames of such a server is followed by an unknown one.
 const FRAMES_ONE_IN: u64 = 3;
 
-/// The version of a server: newer than the others', until that time.
+/// Marks a server as running a newer version until some time.
 #[derive(Clone, Debug)]
 pub(crate) struct Newer {
     until: Time,
@@ -33,11 +34,12 @@ pub(crate) struct Newer {
     rng: Rng,
 }
 
-/// What newer servers said and wrote.
+/// What newer servers have sent and written.
 #[derive(Debug, Default)]
 pub(crate) struct Unknown {
     written: BTreeMap<EventId, Written>,
-    /// The strikes of which a frame was received, and those of which an event came to another disk.
+    /// The injections whose unknown frame was received, and those whose unknown event reached
+    /// another disk.
     received: BTreeSet<usize>,
     kept: BTreeSet<usize>,
 }
@@ -47,7 +49,7 @@ pub(crate) struct Unknown {
 struct Written {
     event: Event,
     strike: usize,
-    /// The places whose disks had it.
+    /// The servers whose disks had it.
     on: BTreeSet<usize>,
 }
 
@@ -62,14 +64,14 @@ const fn is_known(kind: u16, kinds: &[(u16, &str)]) -> bool {
     false
 }
 
-/// A body of up to this many bytes.
+/// A random body of up to `most` bytes.
 fn bytes(rng: &mut Rng, most: u64) -> Vec<u8> {
     let long = rng.below(most + 1);
     (0..long).map(|_| rng.below(256) as u8).collect()
 }
 
 impl World {
-    /// A server goes on as a newer version.
+    /// Makes a server continue as a newer version.
     pub(super) fn upgrade(&mut self, nth: usize, strike: &Strike) -> bool {
         let n = strike.server;
         if !self.is_well(n) || self.servers[n].newer.is_some() {
@@ -85,14 +87,14 @@ impl World {
         true
     }
 
-    /// The older version is started again, on what the newer one wrote.
+    /// Restarts the older version on the data that the newer one wrote.
     pub(super) fn downgrade(&mut self, n: usize, nth: usize) {
         if self.servers[n].newer.take_if(|newer| newer.strike == nth).is_some() {
             self.stop(n, 100_000);
         }
     }
 
-    /// A newer server writes something, if it takes writes, and does so again.
+    /// Makes a newer server write an unknown event, if it accepts writes, and schedules the next.
     pub(super) fn write_unknown(&mut self, n: usize, nth: usize) -> Result<(), String> {
         let now = self.now_of(n);
         let well = self.is_well(n);
@@ -136,7 +138,7 @@ impl World {
         Ok(())
     }
 
-    /// Something unknown follows what a newer server sends.
+    /// Sometimes follows a newer server's frame with an unknown one.
     pub(crate) fn send_unknown(&mut self, cable: u64, n: usize, class: Class) {
         let now = self.time;
         let Some(newer) = self.servers[n].newer.as_mut().filter(|newer| newer.until > now) else {
@@ -152,7 +154,7 @@ impl World {
         self.send_said(cable, n, class, Said::Unknown(kind, body.into(), strike), 0);
     }
 
-    /// A frame of an unknown kind came: it is skipped, as the driver does.
+    /// Skips a received frame of an unknown kind, as the driver does.
     pub(crate) fn on_unknown(&mut self, kind: u8, body: &[u8], nth: usize) -> Result<(), String> {
         if Frame::decode(kind, body) != Err(DecodeError::Unknown(kind)) {
             return Err(format!("a frame of the unknown kind {kind} is taken for something"));
@@ -162,13 +164,13 @@ impl World {
         Ok(())
     }
 
-    /// The strike, if it was felt completely: a frame was skipped, and an event kept.
+    /// The injection, if it had its full effect: a frame was skipped and an event was stored.
     fn proof_of_newer(&self, nth: usize) -> Cause {
         let Unknown { received, kept, .. } = &self.unknown;
         (received.contains(&nth) && kept.contains(&nth)).then_some(nth)
     }
 
-    /// A batch is on a disk: unknown events in it are as they were written.
+    /// Checks after a write that unknown events are stored unchanged.
     pub(crate) fn check_kept(&mut self, n: usize, batch: &Batch) -> Result<(), String> {
         if self.unknown.written.is_empty() {
             return Ok(());
@@ -195,7 +197,7 @@ impl World {
         Ok(())
     }
 
-    /// Nobody is shown an event of an unknown kind.
+    /// Checks that no client receives an event of an unknown kind.
     pub(crate) fn check_unshown(&self, n: usize, item: &Item) -> Result<(), String> {
         if self.unknown.written.is_empty() {
             return Ok(());
@@ -212,7 +214,8 @@ impl World {
         }
     }
 
-    /// Unknown events that were on most disks are on all of them in the end, byte by byte.
+    /// Checks that unknown events that were on a majority of disks end up on all of them, byte for
+    /// byte.
     pub(crate) fn check_unknown(&self) -> Result<(), String> {
         let most = self.swarm.servers / 2 + 1;
         for (id, written) in &self.unknown.written {

@@ -1,8 +1,8 @@
-//! Servers go back to the release before this one and are upgraded again, one after the other, while people talk and
-//! features try to change something.
+//! A rolling downgrade to the previous release followed by a rolling upgrade, while users chat and
+//! features attempt changes.
 //!
-//! The older release keeps a change but never applies it, and does not open data that features have changed. If a
-//! change reached it, its disk would lack a register after the upgrade.
+//! The older release stores a change but never applies it, and refuses to open data that features
+//! have changed. If a change reached it, its disk would lack a register after the upgrade.
 
 use chatty_core::event::{Change, Merge};
 use chatty_core::id::{AccountId, Mid, RoomId};
@@ -18,12 +18,13 @@ use crate::world::{Action, World};
 
 /// The minor version of the older release.
 const OLDER: u16 = CHANGES_FROM - 1;
-/// Least time from one server to the next: it is down for a part of that.
+/// The minimum time between two servers' restarts. Each is down for part of it.
 const TURN_MICROS: u64 = 500_000;
 const DOWN_MICROS: u64 = 100_000;
 
 impl World {
-    /// All go back, beginning with one of them, then all are upgraded. Features begin to try at some moment.
+    /// Downgrades all servers in turn, then upgrades them. Features start attempting changes at a
+    /// random time.
     pub(super) fn go_back(&mut self, strike: &Strike) -> bool {
         let all = self.swarm.servers;
         if self.originals().any(|server| server.speaks == OLDER || server.disk.has_features()) {
@@ -40,7 +41,7 @@ impl World {
         true
     }
 
-    /// Another release is started on a server's disk.
+    /// Starts another release on a server's disk.
     pub(super) fn install(&mut self, n: usize, minor: u16) {
         if minor == SERVER_MINOR || self.turmoil {
             self.crash(n, DOWN_MICROS);
@@ -48,7 +49,7 @@ impl World {
         }
     }
 
-    /// A feature tries to change something, again and again. It is refused as long as an older server is in the way.
+    /// Repeatedly attempts a feature change. It is refused while an older server is present.
     pub(super) fn change_something(&mut self, luck: u64) {
         if !self.turmoil {
             return;

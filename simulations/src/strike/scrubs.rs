@@ -1,5 +1,5 @@
-//! Bits flip on a disk, and somebody asks all servers to verify theirs, while everything goes on and once more when all
-//! has healed. What flipped is found, cut out and fetched again. A disk that is as it was written must pass.
+//! Bits flip on a disk, and all servers are asked to verify theirs, both during the faults and
+//! after healing. Corruption must be found, removed and refetched. An intact disk must pass.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,24 +13,24 @@ use crate::rot::Rot;
 use crate::schedule::Strike;
 use crate::world::{Action, World};
 
-/// Who asks servers to verify, and the results so far.
+/// The verification requests and their results so far.
 #[derive(Debug, Default)]
 pub(crate) struct Scrubs {
     asked: BTreeMap<u64, Asked>,
-    /// Whether anything ever flipped.
+    /// Whether any bits have ever flipped.
     begun: bool,
-    /// Whose disks were found to be sound since all healed.
+    /// The servers whose disks have passed since healing.
     sound: BTreeSet<usize>,
-    /// How many verifications came to an end.
+    /// The number of completed verifications.
     pub(crate) done: u64,
 }
 
-/// A verification that is under way.
+/// A verification in progress.
 #[derive(Debug)]
 struct Asked {
     server: usize,
     run: u64,
-    /// What had flipped on the disk at the time of the request.
+    /// The disk's corruption at the time of the request.
     rot: Rot,
 }
 
@@ -47,7 +47,7 @@ impl World {
         true
     }
 
-    /// Everybody is asked, except those who are asked already.
+    /// Asks every server to verify, unless it is already doing so.
     pub(super) fn verify_all(&mut self) {
         (0..self.swarm.servers).for_each(|n| self.verify(n));
     }
@@ -75,7 +75,7 @@ impl World {
         }
     }
 
-    /// What a server answers to the one who asked it to verify.
+    /// Checks a server's answer to a verification request.
     pub(crate) fn on_verified(&mut self, session: u64, item: &Item) -> Result<(), String> {
         let Some(asked) = self.scrubs.asked.get(&session) else { return Ok(()) };
         let n = asked.server;
@@ -114,7 +114,7 @@ impl World {
         Ok(())
     }
 
-    /// A server has found that its disk is not what was written: its run ends in good order.
+    /// Handles a server detecting corruption, which stops it gracefully.
     pub(crate) fn on_damage(&mut self, n: usize, why: &str) -> Result<(), String> {
         let server = &mut self.servers[n];
         if server.disk.rot.is_none() {
@@ -130,7 +130,7 @@ impl World {
         Ok(())
     }
 
-    /// What flipped is cut out of the logs, and the server starts with what comes before.
+    /// Truncates the logs at their corrupted events and restarts the server.
     pub(super) fn cut_out(&mut self, n: usize, run: u64) {
         if self.servers[n].run != run || !self.servers[n].is_alive() {
             return;
@@ -142,7 +142,7 @@ impl World {
         self.later(50_000, Action::Start { server: n });
     }
 
-    /// Once all has healed, everybody is asked until his disk is what was written.
+    /// After healing, asks each server to verify until its disk passes.
     pub(crate) fn verify_healed(&mut self) {
         if self.scrubs.begun && !self.turmoil {
             for n in (0..self.swarm.servers)
@@ -154,7 +154,7 @@ impl World {
         }
     }
 
-    /// Whose disk was not verified since all healed.
+    /// A server whose disk has not passed since healing.
     pub(crate) fn unverified(&self) -> Option<usize> {
         let unverified = (0..self.swarm.servers).find(|n| !self.scrubs.sound.contains(n));
         unverified.filter(|_| self.scrubs.begun)

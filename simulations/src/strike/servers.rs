@@ -1,5 +1,4 @@
-//! What is done to servers: they die, stop, stand still, are slow, drained or copied, and their
-//! clocks are wrong.
+//! Server faults: crashes, stops, pauses, slowness, drains, copies and wrong clocks.
 
 use std::time::Duration;
 
@@ -12,8 +11,8 @@ use crate::schedule::Strike;
 use crate::server::Server;
 use crate::world::{Action, World};
 
-/// After this time all linked servers have heard of a clock that was mended: a server that is silent for longer is not
-/// linked.
+/// After this time, all linked servers know that a clock was fixed. A server that is silent for
+/// longer is no longer linked.
 const CLOCK_HEARD: Duration = Duration::from_secs(6);
 
 impl World {
@@ -28,7 +27,7 @@ impl World {
         alive
     }
 
-    /// It dies in the middle of its next write.
+    /// Makes the server crash during its next write.
     pub(super) fn arm_torn(&mut self, n: usize, nth: usize) -> Struck {
         if !self.is_well(n) || self.servers[n].tear.is_some() {
             return Struck::No;
@@ -37,7 +36,7 @@ impl World {
         Struck::Waits
     }
 
-    /// A write is under way, and its server dies.
+    /// Crashes a server during the write in progress.
     pub(crate) fn on_tear(&mut self, n: usize, run: u64, nth: usize) {
         if !self.turmoil {
             return;
@@ -73,7 +72,7 @@ impl World {
         well
     }
 
-    /// Drained, and then either stopped or given its clients back.
+    /// Drains a server, then either stops it or resumes.
     pub(super) fn drain(&mut self, n: usize, long: u64) -> bool {
         let well = self.is_well(n);
         if well {
@@ -94,7 +93,8 @@ impl World {
     }
 
     pub(super) fn set_clock(&mut self, nth: usize, n: usize, strike: &Strike) -> bool {
-        // A minority of clocks is off. Those that others heard of last count, too.
+        // Only a minority of clocks may be wrong, including those that other servers last saw as
+        // wrong.
         let heard = self.clock_off_until.is_none_or(|off| off + CLOCK_HEARD <= self.time);
         if self.servers.iter().any(|server| server.skew_ms != 0) || self.is_many() && !heard {
             return false;
@@ -107,8 +107,8 @@ impl World {
         true
     }
 
-    /// If a server starts and reaches no majority, nobody tells it that its clock is off, and nothing is promised of
-    /// what it takes.
+    /// Fixes the clock of a server that starts without a quorum. Nobody would tell it that its
+    /// clock is wrong, and no guarantees would cover what it accepts.
     pub(crate) fn mend_clock_alone(&mut self, n: usize) {
         if !self.is_many() || self.servers[n].skew_ms == 0 {
             return;
@@ -125,7 +125,7 @@ impl World {
         }
     }
 
-    /// Off by at most 0.9 s: a server a second off takes no writes.
+    /// Skews a clock by at most 0.9 s. A server that is a second off accepts no writes.
     pub(super) fn skew(&mut self, nth: usize, n: usize, strike: &Strike) -> bool {
         if self.servers[n].skew_ms != 0 {
             return false;
@@ -138,7 +138,7 @@ impl World {
         true
     }
 
-    /// A forged message of the kernel that the other side is gone, for all connections of a server.
+    /// Forges the kernel's signal that the peer is gone, for all of a server's connections.
     pub(super) fn false_hint(&mut self, n: usize) -> bool {
         if !self.is_well(n) {
             return false;
@@ -164,8 +164,8 @@ impl World {
         !links.is_empty() || !lines.is_empty()
     }
 
-    /// The same folder is started twice. Hard strikes cut the original off from half of the others, so that these hear
-    /// only the copy.
+    /// Starts a second server from the same data folder. A strong injection cuts the original off
+    /// from half of the others, which then reach only the copy.
     pub(super) fn copy(&mut self, nth: usize, strike: &Strike) -> bool {
         let n = strike.server;
         if !self.may_lose_a_disk() || self.servers.len() + 1 >= NAMES_MAX {
@@ -189,7 +189,7 @@ impl World {
         true
     }
 
-    /// The operator stops a copy. What only the copy held is gone.
+    /// Simulates the operator stopping a copy. Anything that only the copy held is lost.
     pub(super) fn end_copy(&mut self, ghost: usize) {
         if self.servers[ghost].is_over() {
             return;
@@ -204,7 +204,7 @@ impl World {
         self.end_clone(ghost);
     }
 
-    /// The operator reads that disks were rolled back, or copied, and wipes them one by one.
+    /// Simulates the operator, who wipes disks reported as rolled back or copied, one at a time.
     pub(crate) fn operate(&mut self) {
         self.end_forks();
         self.verify_healed();

@@ -1,4 +1,4 @@
-//! What is done to the ways between servers: cut, flapping, lossy, slow, narrow, reset.
+//! Faults on the routes between servers: cuts, flapping, loss, latency, low bandwidth and resets.
 
 use chatty_core::id::LinkId;
 use chatty_core::io::Input;
@@ -23,7 +23,7 @@ impl World {
         }
     }
 
-    /// Two groups, drawn, neither of them empty.
+    /// Splits the servers into two random, non-empty groups.
     pub(super) fn partition(&mut self, nth: usize, long: u64) -> bool {
         let all = self.swarm.servers;
         let side = 1 + self.luck.of(Stream::Strike).below((1 << all) - 2);
@@ -37,7 +37,8 @@ impl World {
         true
     }
 
-    /// Cut for half of each turn; hard strikes take all ways of the server, or one direction.
+    /// Cuts a route for half of each period, sometimes in only one direction. A strong injection
+    /// affects all the server's routes.
     pub(super) fn flap(&mut self, nth: usize, strike: &Strike) {
         let turns = 2 + u64::from(strike.hard) / 10;
         let period = (strike.micros() / turns).max(2000);
@@ -57,7 +58,7 @@ impl World {
         }
     }
 
-    /// 1 to 11 ms each, and up to nine of them within a second or two.
+    /// Up to nine network stalls of 1 to 11 ms each, within a second or two.
     pub(super) fn blips(&mut self, nth: usize, strike: &Strike) {
         let mut at = 0;
         for _ in 0..1 + strike.hard / 12 {
@@ -78,7 +79,7 @@ impl World {
         }
     }
 
-    /// Makes a way bad for the length of a strike: in both directions every third time.
+    /// Degrades a route for the injection's duration, in both directions a third of the time.
     pub(super) fn spoil(&mut self, strike: &Strike, set: impl Fn(&mut Way, Time)) -> Struck {
         let until = self.time + strike.long;
         set(self.ways.entry((strike.server, strike.other)).or_default(), until);

@@ -1,4 +1,4 @@
-//! The life of a world: its turmoil, and what comes after it.
+//! The phases of a run: setup, faults, healing and convergence.
 
 use std::hash::Hasher as _;
 use std::time::Duration;
@@ -10,14 +10,14 @@ use crate::person::Person;
 use crate::schedule::{Act, Entry, Planned};
 use crate::strike::bites::Fate;
 
-/// How long a healed world may take to converge.
+/// The timeout for a healed world to converge.
 const SETTLE_MAX: Duration = Duration::from_secs(90);
 
 impl World {
-    /// Lives through the turmoil, heals everything, and waits until all agree.
+    /// Runs the fault period, heals everything, and waits for convergence.
     ///
     /// # Errors
-    /// The first rule that was broken.
+    /// The first violated invariant.
     pub fn run(&mut self) -> Result<Report, Failure> {
         self.gather()?;
         self.began = self.time;
@@ -52,7 +52,7 @@ impl World {
         })
     }
 
-    /// Heals everything and waits until all agree. Returns how long that took.
+    /// Heals everything and waits for convergence. Returns how long that took.
     pub(crate) fn settle(&mut self) -> Result<Duration, Failure> {
         self.heal();
         let healed = self.time;
@@ -66,8 +66,8 @@ impl World {
         Ok(settled)
     }
 
-    /// Whether a client may still lack something that its server has: the server is gone and the client has not
-    /// noticed, something is on its way, or the client reads again what it did not take in time.
+    /// Whether a client may still lack something that its server has: it hasn't noticed that the
+    /// server is gone, an item is in flight, or it is refetching what it missed.
     pub(crate) fn is_behind(&self) -> bool {
         let is_up = |line: &Line| {
             line.up_at_server && line.up_at_client && self.servers[line.server].run == line.run
@@ -80,7 +80,8 @@ impl World {
             || self.queue.values().any(|action| matches!(action, Action::Item { .. }))
     }
 
-    /// Everybody is in the rooms before anything is said: those who stay must hear all of it.
+    /// Waits until all clients are in their rooms. This precedes all messages, so that clients that
+    /// stay must receive every one.
     pub(crate) fn gather(&mut self) -> Result<(), Failure> {
         let limit = Duration::from_secs(20);
         if self.go_until(limit, |world| world.people.iter().all(Person::is_ready))? {
@@ -89,7 +90,8 @@ impl World {
         Err(self.failure(format!("the clients could not open their rooms in {limit:?}")))
     }
 
-    /// Lets people say this many things, evenly spread, and waits for the end of the span.
+    /// Has the users perform `things` actions, mostly messages, spread evenly over `span`, and runs
+    /// until it has passed.
     pub(crate) fn talk(&mut self, things: usize, span: Duration) -> Result<(), Failure> {
         let step = u64::try_from(span.as_micros()).unwrap_or(u64::MAX) / things.max(1) as u64;
         for nth in 0..things {
@@ -131,7 +133,7 @@ impl World {
         }
     }
 
-    /// No fault begins any more; those under way end by themselves within seconds.
+    /// Stops starting faults. Those in progress end by themselves within seconds.
     fn heal(&mut self) {
         self.turmoil = false;
         self.servers.iter_mut().for_each(|server| server.tear = None);

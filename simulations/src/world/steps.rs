@@ -1,4 +1,4 @@
-//! The queue of what happens next, and each step.
+//! The event queue, and the execution of each step.
 
 use std::hash::Hash as _;
 use std::sync::Arc;
@@ -18,28 +18,28 @@ use crate::person::room_name;
 use crate::schedule::Does;
 use crate::strike::Relent;
 
-/// What happens at some moment.
+/// A scheduled event.
 #[derive(Clone, Debug)]
 pub(crate) enum Action {
-    /// A server's loop turns.
+    /// A server's loop runs.
     Tick { server: usize, run: u64 },
-    /// The disk was asked to write: it did, or refuses.
+    /// A disk write completes or fails.
     Persisted { server: usize, run: u64, token: PersistToken },
-    /// A read is done.
+    /// A disk read completes.
     Read { server: usize, run: u64, token: ReadToken, query: Query },
-    /// A dead server starts.
+    /// A stopped server starts.
     Start { server: usize },
     /// A frame arrives.
     Frame { cable: u64, to: usize, class: Class, said: Said, cost: usize, sent: Time },
-    /// An end of a connection between servers is up.
+    /// One end of a link between servers comes up.
     CableUp { cable: u64, to: usize },
-    /// An end learns that the other closed it.
+    /// One end learns that the other closed the link.
     CableDown { cable: u64, to: usize },
-    /// The kernel's word that a server's process is gone.
+    /// The kernel signals to a server that its peer's process is gone.
     LinkHint { cable: u64, to: usize },
-    /// Servers look for others they are not linked to.
+    /// Servers dial the peers that they have no link to.
     Redial,
-    /// A client's dial arrives, or would.
+    /// A client's dial reaches the server's address.
     Dial { person: usize, conn: u64, server: usize, sent: Time },
     /// A client's request arrives.
     Request { line: u64, request: Request, sent: Time },
@@ -49,25 +49,25 @@ pub(crate) enum Action {
     Disconnected { person: usize, conn: u64 },
     /// A server learns that a client's connection is gone.
     SessionDown { line: u64 },
-    /// The kernel's word that the server's process is gone.
+    /// The kernel signals to a client that its server's process is gone.
     ClientHint { person: usize, conn: u64 },
-    /// A client's timer.
+    /// A client's timer fires.
     Timer { person: usize },
-    /// What a client wrote down is on its disk.
+    /// A client's journal write completes.
     Kept { person: usize, life: u64, batch: u64 },
-    /// A person says or does something.
+    /// A user performs an action.
     Act { person: usize, does: Does },
-    /// A person says or does what it draws, as in the first edition.
+    /// A user performs a random action, as in the first edition.
     ActFirst { person: usize },
-    /// A person says something in the first room.
+    /// A user sends a message to the first room.
     Say { person: usize },
-    /// A fault begins, by its place in the plan.
+    /// The injection with this index starts.
     Strike(usize),
-    /// A fault begins, aimed only now, as in the first edition.
+    /// A fault starts, with its targets chosen only now, as in the first edition.
     LateStrike(Fault),
-    /// A server dies in the middle of a write, by that strike.
+    /// This injection crashes a server during a write.
     Tear { server: usize, run: u64, strike: usize },
-    /// A fault ends, or takes its next turn.
+    /// A fault ends or takes its next step.
     Relent(Relent),
 }
 
@@ -81,7 +81,7 @@ impl World {
         self.queue.insert((time, self.order), action);
     }
 
-    /// What waits for a server's loop and disk waits for its clone, too.
+    /// Duplicates a server's pending loop and disk events for its clone.
     pub(crate) fn repeat_for(&mut self, n: usize, clone: usize) {
         let of = |action: &Action| {
             let mut action = action.clone();
@@ -103,7 +103,8 @@ impl World {
         waiting.into_iter().for_each(|(at, action)| self.at(at, action));
     }
 
-    /// Steps until something holds, checked every 50 ms of the world; false if it never does.
+    /// Runs until a condition holds, checking every 50 simulated milliseconds. Returns `false` on
+    /// timeout.
     pub(crate) fn go_until(
         &mut self,
         limit: Duration,
@@ -136,7 +137,7 @@ impl World {
         Ok(())
     }
 
-    /// Adds an action to the trace.
+    /// Adds an action to the trace hash, and prints it if narration is on.
     fn note(&mut self, action: &Action) {
         (self.time, std::mem::discriminant(action)).hash(&mut self.trace);
         match action {

@@ -1,4 +1,4 @@
-//! Writes one input of each kind into the corpora: `kinds`, once a kind is new or has changed.
+//! Writes one input of each kind into the corpora. Run `kinds` whenever a kind is added or changed.
 
 use std::fs;
 use std::path::Path;

@@ -1,7 +1,8 @@
-//! Mutates what is in the corpora at random, without looking at what that reaches: for where there
-//! is no nightly toolchain. `mutate SECONDS [TARGET…]`; all targets without one.
+//! Mutates the corpora at random without coverage guidance, for machines without a nightly
+//! toolchain. Usage: `mutate SECONDS [TARGET…]`. The default is all targets.
 //!
-//! What breaks a promise is written to a file, which is named. Exit code: 0 nothing was found.
+//! A failing input is written to a file, whose name is printed. The exit code is 0 if nothing was
+//! found.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -47,7 +48,7 @@ fn holds(target: &Target, seconds: Duration) -> bool {
     true
 }
 
-/// One of the seeds, changed in some places.
+/// A randomly mutated copy of one of the seeds.
 fn mutated(seeds: &[Vec<u8>], rng: &mut Rng) -> Vec<u8> {
     let below = |rng: &mut Rng, n: usize| rng.below(n as u64) as usize;
     let mut bytes = seeds[below(rng, seeds.len())].clone();

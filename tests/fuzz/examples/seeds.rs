@@ -1,6 +1,7 @@
-//! Writes inputs to begin with: `seeds FOLDER` makes a folder for each target in it.
+//! Writes seed inputs: `seeds FOLDER` creates a subfolder for each target.
 //!
-//! One of each kind of frame, request, item, event, row and note; files as the programs write them.
+//! There is one of each kind of frame, request, item, event, row and journal record, plus files as
+//! the programs write them.
 
 use std::path::PathBuf;
 
@@ -32,7 +33,7 @@ fn main() {
     seeds.keep("token", &sealed[..sealed.len() - 32]);
     seeds.texts();
     seeds.files();
-    // Choices that are all the same, and all different.
+    // Inputs with fixed choices, then with pseudo-random ones.
     for step in 0..=23u8 {
         seeds.keep("replica", &[0, 0, step, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13]);
     }
@@ -62,7 +63,7 @@ impl Seeds {
         std::fs::write(folder.join(format!("seed{:03}", self.count)), bytes).expect("written");
     }
 
-    /// One of each; what travels also as a stream that comes in pieces.
+    /// One of each kind. Wire values are also written as a chunked stream.
     fn kinds(&mut self) {
         for target in kinds::TARGETS {
             for kind in kinds::values(target) {
@@ -149,7 +150,8 @@ impl Seeds {
         self.backup(cluster, server);
     }
 
-    /// Records of a backup, each after its length: a head, a piece, an end with the hash of both.
+    /// The length-prefixed records of a backup: a header, a chunk, and a trailer with the hash of
+    /// both.
     fn backup(&mut self, cluster: ClusterId, server: ServerId) {
         let (source, holders) = ((cluster, "s1", server), vec![("s1", server, 1u64)]);
         let head = postcard::to_allocvec(&(0u8, source, 5u64, holders)).expect("a head");

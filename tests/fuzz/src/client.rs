@@ -1,8 +1,8 @@
-//! A client whose servers say anything.
+//! Fuzzes the client with arbitrary server behaviour.
 //!
-//! What they say is bytes that happen to be an item, or an item made of likely values: the requests
-//! that wait, the rooms that are open, ends of what a number can be. The client must not panic, and
-//! may ask only what a server can read.
+//! Servers send either raw bytes that decode as an item, or items built from likely values: pending
+//! requests, open rooms and extreme numbers. The client must not panic, and must send only requests
+//! that a server can decode.
 
 use std::sync::Arc;
 
@@ -24,16 +24,16 @@ use crate::input::Input;
 
 const CLOCK_MS: u64 = 1_700_000_000_000;
 const ORIGIN: Origin = Origin::new(5);
-/// Most steps of one run.
+/// The maximum number of steps in one run.
 const STEPS: usize = 400;
 
 struct World {
     client: Client,
     now: Time,
     conn: Option<Conn>,
-    /// The dial before that one.
+    /// The previous dial.
     before: Option<Conn>,
-    /// What it asked, newest last; some of them.
+    /// Its most recent requests, newest last.
     asked: Vec<Request>,
     kept: u64,
     tickets: u64,
@@ -100,7 +100,7 @@ impl World {
 
     fn connection(&mut self, input: &mut Input<'_>) {
         let what = input.byte();
-        // An earlier dial may go on beside the last one.
+        // An earlier dial may continue in parallel with the last one.
         let conn = if what < 128 { self.conn } else { self.before };
         let Some(conn) = conn else { return };
         let why = String::from("gone");
@@ -273,7 +273,7 @@ impl World {
 fn request_of(request: &Request) -> RequestId {
     match request {
         Request::Send(send) => send.request,
-        // A request of a feature begins with it.
+        // A feature request starts with its id.
         Request::Open(Raw(what))
         | Request::History(Raw(what))
         | Request::Who(Raw(what))

@@ -1,5 +1,5 @@
-//! A database in a folder, with arbitrary rows in it or arbitrary bytes in its files: a start finds
-//! it sound or damaged, and what is damaged is mended.
+//! Fuzzes the database with arbitrary rows or corrupted files. Startup must find it healthy or
+//! damaged, and must repair any damage.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -25,17 +25,18 @@ use crate::rows::next_row;
 
 const LOG: Log = Log::of(Origin::new(5));
 const EVENTS: u64 = 40;
-/// Of a journal, until the database is opened again.
+/// The size of a journal file until the database is reopened.
 const JOURNAL_BYTES: u64 = 64 * 1024 * 1024;
 
-/// A panic in the project's own code, though somebody caught it.
+/// A panic in the project's own code, even if it was caught.
 static OWN_PANIC: Mutex<Option<String>> = Mutex::new(None);
 
-/// The database may panic about damage, and is caught; chatty may not.
+/// Records panics. The database library may panic on damage and be caught, but chatty may not
+/// panic.
 fn watch_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
-        // libFuzzer's hook ends the process, also when the panic would be caught.
+        // libFuzzer's hook would abort the process even for a panic that is caught.
         std::panic::set_hook(Box::new(move |info| {
             let file = info.location().map_or("", |at| at.file());
             if file.contains("registry/src") {
@@ -68,10 +69,10 @@ fn written() -> Vec<Entry> {
     Disk::default().batch(&(1..=EVENTS).map(said).collect::<Vec<_>>()).entries
 }
 
-/// A file of a sound database. Its end of nothing but zeros is not kept: a journal takes 64 MiB from
-/// the beginning on, and to copy those would be most of a run.
+/// A file of a healthy database, without its trailing zeros. A journal is preallocated to 64 MiB,
+/// and copying that would dominate the run time.
 struct Kept {
-    /// In the database's folder.
+    /// Relative to the database's folder.
     path: PathBuf,
     bytes: Vec<u8>,
     length: u64,
@@ -88,7 +89,7 @@ impl Kept {
         Self { path, bytes, length }
     }
 
-    /// Writes it as it was.
+    /// Restores the file.
     fn put(&self, folder: &Path) -> PathBuf {
         let path = folder.join(&self.path);
         fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
@@ -99,8 +100,8 @@ impl Kept {
     }
 }
 
-/// The files of a sound database, which is made once: the first half of it in tables, the rest in the
-/// journal.
+/// The files of a healthy database, created once. The first half of its events is in tables and the
+/// rest in the journal.
 fn template() -> &'static [Kept] {
     static TEMPLATE: OnceLock<Vec<Kept>> = OnceLock::new();
     TEMPLATE.get_or_init(|| {
@@ -134,12 +135,12 @@ fn flush(db: &Path) {
     }
 }
 
-/// A sound database in a folder; its files.
+/// Writes a healthy database into a folder and returns its files.
 fn put_sound(folder: &Path) -> Vec<PathBuf> {
     template().iter().map(|file| file.put(folder)).collect()
 }
 
-/// In memory where that is possible.
+/// A directory for temporary files, in memory if possible.
 fn place() -> PathBuf {
     let memory = Path::new("/dev/shm");
     if memory.is_dir() { memory.to_owned() } else { std::env::temp_dir() }
@@ -158,7 +159,7 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Rows that a start, a client or a repair may come upon.
+/// Inserts arbitrary rows for startup, a client or a repair to encounter.
 pub(crate) fn rows(bytes: &[u8]) {
     watch_panics();
     let folder = TempDir::new_in(place()).expect("a folder");
@@ -180,7 +181,7 @@ pub(crate) fn rows(bytes: &[u8]) {
     judge(&db);
 }
 
-/// Files that are not as they were written.
+/// Corrupts the database's files.
 pub(crate) fn files(bytes: &[u8]) {
     watch_panics();
     let folder = TempDir::new_in(place()).expect("a folder");
@@ -192,9 +193,9 @@ pub(crate) fn files(bytes: &[u8]) {
     judge(&folder.path().join("db"));
 }
 
-/// Cuts a file short, removes it, or writes a piece over some of it.
+/// Truncates, removes or partly overwrites a file.
 fn damage(path: &Path, input: &mut Input<'_>) {
-    // Journals are mostly empty: near the beginning, or anywhere.
+    // Journals are mostly empty, so choose either near the start or anywhere.
     let at = u64::from(u32::from_be_bytes([0, input.byte(), input.byte(), input.byte()]));
     let at = if at.is_multiple_of(2) { at / 2 % 16_384 } else { at };
     let how = input.byte() % 4;
@@ -214,18 +215,18 @@ fn damage(path: &Path, input: &mut Input<'_>) {
     }
 }
 
-/// Starts as a server does, looks at everything, mends what is found; after that nothing is wrong,
-/// and nothing is there that was not written, unless its chain proves it.
+/// Starts as a server does, reads everything and repairs any damage. Afterwards nothing may be
+/// wrong, and nothing may exist that was not written unless its chain proves it.
 fn judge(db: &Path) {
     for _ in 0..3 {
         let begun = match begin(db, Origin::new(100), 0) {
             Ok(begun) => begun,
-            // Of another version: said, and left alone.
+            // Another version's database is reported and left alone.
             Err(StoreError::Unusable(_)) => {
                 assert_no_own_panic();
                 return;
             }
-            // The disk below takes and gives everything.
+            // The underlying disk never fails here.
             Err(StoreError::Corrupt(why) | StoreError::Io(why)) => {
                 panic!("a start does not mend: {why}")
             }
@@ -239,7 +240,7 @@ fn judge(db: &Path) {
     panic!("mended three times and still damaged");
 }
 
-/// Reads everything; what is damaged, in words.
+/// Reads everything and describes any damage.
 fn look_at(begun: &Begun) -> Option<String> {
     let within: Arc<Vector> =
         Arc::new(begun.loaded.logs.iter().map(|held| (held.log, held.upto)).collect());

@@ -1,4 +1,5 @@
-//! Bytes from a socket: frames, requests, items, events, tokens, texts, and a stream of frames.
+//! Fuzzes the decoders of network input: frames, requests, items, events, tokens, texts and frame
+//! streams.
 
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
@@ -19,7 +20,7 @@ use tokio::io::{AsyncRead, ReadBuf};
 
 use crate::input::Input;
 
-/// What was read is written, and read the same again.
+/// Checks that whatever decodes also survives a round trip.
 fn again<T: Wire + PartialEq + std::fmt::Debug>(bytes: &[u8]) -> Option<T> {
     let mut input = Input::new(bytes);
     let frame = T::decode(input.byte(), input.rest()).ok()?;
@@ -77,7 +78,7 @@ fn look_at(event: &Event) {
         let same = register.clone();
         assert!(!register.merge(&same), "a register takes itself in without a change");
     }
-    // What is left of it fits the same chain, also once more.
+    // Its stub has the same chain value, even if it is erased again.
     let left = event.void();
     assert_eq!(left.kind, VOID);
     assert_eq!(left.chain(7), event.chain(7));
@@ -128,7 +129,7 @@ pub(crate) fn text(bytes: &[u8]) {
     let _ = Hlc::at_ms(bytes.len() as u64);
 }
 
-/// Bytes that come in pieces: of these lengths, over and over.
+/// Yields bytes in chunks of these lengths, cyclically.
 struct InPieces<'a> {
     bytes: &'a [u8],
     lengths: Vec<usize>,
@@ -180,7 +181,7 @@ pub(crate) fn framing(bytes: &[u8]) {
     }
 }
 
-/// What a stream begins with, told in the simplest way.
+/// The start of a stream according to a minimal reference parser.
 enum First<'a> {
     Frame(RawFrame, &'a [u8]),
     End,

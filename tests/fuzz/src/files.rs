@@ -1,4 +1,4 @@
-//! Bytes of files: certificates, configurations, accounts, outboxes, backups.
+//! Fuzzes the parsers of files: certificates, configurations, accounts, outboxes and backups.
 
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
@@ -80,7 +80,7 @@ pub(crate) fn client_files(bytes: &[u8]) {
     let url = format!("chatty://127.0.0.1:7/#{}", "00".repeat(32));
     let cluster = Cluster::parse_url(&url).expect("a cluster");
     let mut input = Input::new(bytes);
-    // As it is, or behind a sound beginning: a fuzzer finds no checksum.
+    // Use the input raw or after a valid header, since a fuzzer cannot find a checksum.
     let mut file =
         if input.byte().is_multiple_of(2) { outbox::empty(&cluster) } else { Vec::new() };
     while file.len() < 1 << 16 && !input.is_empty() {
@@ -101,7 +101,7 @@ pub(crate) fn backup(bytes: &[u8]) {
     if let Ok(summary) = backup::verify_from(file, bytes) {
         assert_eq!(summary.bytes, bytes.len() as u64, "all of it was read");
     }
-    // Behind a sound beginning: the lengths of records are made right.
+    // Also try the input after a valid header, with correct record lengths.
     let mut input = Input::new(bytes);
     let mut whole = b"chatty backup 1\n".to_vec();
     while !input.is_empty() {

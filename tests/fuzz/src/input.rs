@@ -1,6 +1,6 @@
-//! Arbitrary bytes as a source of choices: whatever is left runs out as zeros.
+//! Arbitrary bytes as a source of choices. Exhausted input yields zeros.
 
-/// What is left of an input.
+/// The unconsumed part of an input.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Input<'a>(&'a [u8]);
 
@@ -30,14 +30,14 @@ impl<'a> Input<'a> {
         of[self.below(of.len())].clone()
     }
 
-    /// The next bytes, as many as there are.
+    /// The next `n` bytes, or as many as are left.
     pub(crate) fn bytes(&mut self, n: usize) -> &'a [u8] {
         let (taken, rest) = self.0.split_at(n.min(self.0.len()));
         self.0 = rest;
         taken
     }
 
-    /// A piece whose length comes first, in one byte.
+    /// A slice with a one-byte length prefix.
     pub(crate) fn piece(&mut self) -> &'a [u8] {
         let n = self.byte().into();
         self.bytes(n)
@@ -55,7 +55,7 @@ impl<'a> Input<'a> {
         array
     }
 
-    /// Any number; those at the ends and near `about` are likelier.
+    /// An arbitrary number, biased towards extremes and values near `about`.
     pub(crate) fn number(&mut self, about: u64) -> u64 {
         let near = i64::from(self.byte() as i8);
         match near {

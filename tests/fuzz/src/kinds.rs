@@ -1,9 +1,9 @@
-//! One real value of every kind that travels or lies on a disk, as the project's own code writes it:
-//! what a fuzzer begins with, and what the corpora hold (`corpus/TARGET/kind-…`).
+//! One real value of every wire and disk kind, encoded by the project's own code. These seed the
+//! fuzzer and are stored in the corpora (`corpus/TARGET/kind-…`).
 //!
-//! A fuzzer finds a kind whose body is long only by luck. So a kind that is added must be added here
-//! too: a list of variants that lacks one does not compile, and an ordinary test holds the kinds in
-//! the corpora against those that there are.
+//! A fuzzer finds a kind with a long body only by chance, so every new kind must be added here. A
+//! list that lacks a variant does not compile, and a test compares the kinds in the corpora with
+//! those that exist.
 
 mod events;
 mod frames;
@@ -22,7 +22,7 @@ use chatty_core::time::{Hlc, Key};
 use chatty_core::vector::Vector;
 use chatty_core::wire::Wire;
 
-/// All variants of enums without data: one that is missing here does not compile.
+/// Lists all variants of fieldless enums. A missing variant is a compile error.
 macro_rules! every {
     ($($list:ident: $enum:ty = $($variant:ident)*;)*) => {
         $(pub(super) const $list: &[$enum] = {
@@ -37,7 +37,8 @@ macro_rules! every {
 }
 use every;
 
-/// The name of a variant with data, and all such names: one that is missing does not compile.
+/// Defines a variant-name function and a list of all names for an enum with data. A missing variant
+/// is a compile error.
 macro_rules! named {
     ($enum:ident, $of:ident, $all:ident = $($variant:ident)*) => {
         fn $of(one: &$enum) -> &'static str {
@@ -62,9 +63,9 @@ const PREFIX: &str = "kind-";
 /// A value of some kind, as an input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kind {
-    /// Names its file: `kind-`, the kind, and which of its values.
+    /// Its file name: `kind-`, the kind, and the index of the value.
     pub name: String,
-    /// What the target is given.
+    /// The target's input.
     pub bytes: Vec<u8>,
 }
 
@@ -72,7 +73,7 @@ pub struct Kind {
 pub const TARGETS: &[&str] =
     &["frame", "request", "item", "event", "rows", "database", "client_files"];
 
-/// Whether a file of a corpus is one of these.
+/// Whether a corpus file is one of these inputs.
 #[must_use]
 pub fn is_name(file: &str) -> bool {
     file.starts_with(PREFIX)
@@ -141,14 +142,14 @@ fn number_of<T: Wire>(bytes: &[u8]) -> BTreeSet<String> {
     written.iter().map(|frame| name_of(frame).to_owned()).collect()
 }
 
-/// The byte of its kind and its body, as the decoders' targets take them.
+/// The kind byte followed by the body, as the decoder targets expect.
 fn write<T: Wire>(frame: &T) -> Vec<u8> {
     let mut bytes = vec![frame.kind()];
     frame.encode_body(&mut bytes);
     bytes
 }
 
-/// The first of a kind is called by it, others by their number too.
+/// Names each value by its kind and its index within that kind.
 fn numbered<T: Wire>(frames: Vec<T>) -> Vec<Kind> {
     let named = frames.iter().map(|frame| (name_of(frame).to_owned(), write(frame)));
     count(named.collect())

@@ -1,9 +1,9 @@
-//! What chatty does with bytes that nobody promised anything about: from a socket, a disk, a file.
+//! Fuzz targets for untrusted bytes from sockets, disks and files.
 //!
-//! Each [`Target`] takes arbitrary bytes, gives them to the real code and panics if a promise is
-//! broken: no panic in there, no memory beyond a bound ([`memory`]), what was read is written the
-//! same again, a replica's invariants hold. libFuzzer looks for such bytes (`scripts/fuzz`); what
-//! it found interesting is kept in `corpus/` and tried by an ordinary test.
+//! Each [`Target`] feeds arbitrary bytes to the real code and panics if a guarantee is violated:
+//! the code must not panic or exceed a memory limit ([`memory`]), decoded values must round-trip,
+//! and a replica's invariants must hold. libFuzzer searches for violations (`scripts/fuzz`). The
+//! inputs that it found interesting are stored in `corpus/` and replayed by an ordinary test.
 
 mod client;
 mod database;
@@ -17,21 +17,21 @@ mod rows;
 
 use memory::MIB;
 
-/// One thing to be tried with arbitrary bytes.
+/// A fuzz target.
 #[derive(Clone, Copy, Debug)]
 pub struct Target {
     /// Its name, and that of its corpus.
     pub name: &'static str,
-    /// What it holds against what.
+    /// A description of what it fuzzes.
     pub what: &'static str,
     run: fn(&[u8]),
-    /// Most bytes of memory that it may take beside the input.
+    /// The maximum memory that it may use besides the input, in bytes.
     bytes_max: usize,
 }
 
 macro_rules! targets {
     ($($name:literal $run:path, $mib:literal MiB: $what:literal;)*) => {
-        /// All of them.
+        /// All targets.
         pub const TARGETS: &[Target] = &[$(Target {
             name: $name,
             what: $what,
@@ -61,19 +61,19 @@ targets! {
 }
 
 impl Target {
-    /// Gives it those bytes.
+    /// Runs the target on an input.
     ///
     /// # Panics
-    /// If a promise is broken.
+    /// If a guarantee is violated.
     pub fn run(&self, bytes: &[u8]) {
         memory::within(self.bytes_max, || (self.run)(bytes));
     }
 }
 
-/// Gives bytes to the target of that name.
+/// Runs the named target on an input.
 ///
 /// # Panics
-/// If a promise is broken, or there is no such target.
+/// If a guarantee is violated or there is no such target.
 pub fn run(name: &str, bytes: &[u8]) {
     let target = TARGETS.iter().find(|target| target.name == name);
     target.unwrap_or_else(|| panic!("no target is called {name}")).run(bytes);

@@ -1,22 +1,22 @@
-//! How much memory something takes: counted by the allocator of whatever program this is in.
+//! Measures peak memory with a counting global allocator.
 
 use std::sync::Mutex;
 
 use peak_alloc::PeakAlloc;
 
-/// Bytes of a mebibyte.
+/// The number of bytes in a mebibyte.
 pub const MIB: usize = 1 << 20;
 
 #[global_allocator]
 static COUNTED: PeakAlloc = PeakAlloc;
 
-/// One at a time is counted: the allocator does not know who asks.
+/// Serializes measurements, because the allocator cannot attribute allocations.
 static COUNTING: Mutex<()> = Mutex::new(());
 
-/// Runs it.
+/// Runs a function under a memory limit.
 ///
 /// # Panics
-/// If it takes more than `bytes_max` at any moment, beside what is there already.
+/// If it ever allocates more than `bytes_max` beyond what was already in use.
 pub fn within<T>(bytes_max: usize, run: impl FnOnce() -> T) -> T {
     let _turn = COUNTING.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
     COUNTED.reset_peak_usage();
@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_takes_too_much_is_noticed_though_it_gave_it_back() {
+    fn peak_is_detected_after_memory_is_freed() {
         within(2 * MIB, || drop(vec![1u8; MIB]));
         let over = std::panic::catch_unwind(|| within(MIB, || drop(vec![1u8; 2 * MIB])));
         assert!(over.is_err());

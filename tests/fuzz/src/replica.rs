@@ -1,9 +1,9 @@
-//! A replica among servers and clients that say anything, on a disk that is sometimes slow.
+//! Fuzzes a replica with arbitrary peers and clients, on a disk that is sometimes slow.
 //!
-//! Two peers and four clients. What they say is either bytes that happen to be a frame, or a frame
-//! made of likely values: the logs there are, the numbers that are next, ends of what a number can
-//! be. The replica must not panic, must keep its invariants after every step, and may say only what
-//! others can read.
+//! There are two peers and four clients. They send either raw bytes that decode as a frame, or
+//! frames built from likely values: existing logs, the next sequence numbers and extreme numbers.
+//! The replica must not panic, must keep its invariants after every step, and must send only what
+//! others can decode.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,10 +30,10 @@ use crate::input::Input;
 mod frames;
 mod requests;
 
-/// Most steps of one run.
+/// The maximum number of steps in one run.
 const STEPS: usize = 400;
 
-/// A replica and what is around it.
+/// A replica and its environment.
 pub(crate) struct World {
     server: Server,
     config: Config,
@@ -41,13 +41,13 @@ pub(crate) struct World {
     links: [Option<LinkId>; 2],
     last_link: u64,
     sessions: [Option<SessionId>; 4],
-    /// How many events of each log the peers have spoken of, and the chain there.
+    /// How many events of each log the peers have sent, and the chain value there.
     said: BTreeMap<Log, (u64, u64)>,
     /// The newest token that a client was given.
     token: Vec<u8>,
 }
 
-/// Two servers beside this one.
+/// The names of this server and its two peers.
 fn slots() -> [Slot; 3] {
     [1, 2, 3].map(kit::slot)
 }
@@ -60,7 +60,7 @@ pub(crate) fn run(bytes: &[u8]) {
     let mut input = Input::new(bytes);
     let (servers, me) = World::cluster();
     let mut world = World::new(servers, me, |config| {
-        // Small bounds are reached by short inputs.
+        // Small limits let short inputs reach them.
         if input.byte() % 2 == 1 {
             config.limits = small();
         }
@@ -106,7 +106,7 @@ fn small() -> Limits {
 }
 
 impl World {
-    /// Three servers, and which this one is.
+    /// The three servers, and this one's name.
     pub(crate) fn cluster() -> (Vec<ServerAddr>, Slot) {
         let [me, ..] = slots();
         let server = |name: Slot| ServerAddr { addr: format!("{name}:7"), name };
@@ -144,7 +144,7 @@ impl World {
         }
     }
 
-    /// An ordinary day: the others come, somebody says something, time passes.
+    /// Runs an ordinary scenario: peers link, a user sends a message, and time passes.
     pub(crate) fn talk(&mut self) {
         for nth in 0..2 {
             self.link_up(nth, peer_origin(nth), 1, Standing::Sound);
@@ -343,7 +343,7 @@ impl World {
         }
     }
 
-    /// The process ends and begins again on its disk.
+    /// Restarts the replica from its disk.
     fn restart(&mut self) {
         self.runs += 1;
         let disk = self.server.disk.as_ref().expect("a disk");
@@ -369,7 +369,7 @@ impl World {
         self.look();
     }
 
-    /// Whatever the server said can be read, and whom it cut off is gone.
+    /// Checks that all outputs decode, and forgets the connections that the server closed.
     fn look(&mut self) {
         let _ = self.server.replica.state();
         for (_, frame) in self.server.sent.drain(..) {
@@ -398,7 +398,7 @@ impl World {
         self.server.closed.drain(..).for_each(|session| forget(&mut self.sessions, session));
     }
 
-    /// A log that somebody may speak of.
+    /// Picks a log.
     fn log(&self, input: &mut Input<'_>) -> Log {
         match input.byte() % 8 {
             0 => Log::of(self.config.me.origin),
@@ -418,7 +418,7 @@ fn forget<T: Copy + PartialEq>(all: &mut [Option<T>], gone: T) {
     all.iter_mut().filter(|held| **held == Some(gone)).for_each(|held| *held = None);
 }
 
-/// An account that somebody may speak of.
+/// Picks an account.
 fn account(input: &mut Input<'_>) -> AccountId {
     AccountId::new(u128::from(input.byte() % 4))
 }

@@ -1,4 +1,4 @@
-//! Rows of a database, and a replica that begins with what they say.
+//! Fuzzes the decoding of database rows, and a replica that starts from them.
 
 use chatty_core::store::{Loaded, StoreError};
 use chatty_server::store::{Found, Table, read_row};
@@ -6,7 +6,7 @@ use chatty_server::store::{Found, Table, read_row};
 use crate::input::Input;
 use crate::replica::World;
 
-/// A row as an input tells it: which table, key, value.
+/// Reads a row's table, key and value from an input.
 pub(crate) fn next_row<'a>(input: &mut Input<'a>) -> (Table, &'a [u8], &'a [u8]) {
     (input.one(&Table::ALL), input.piece(), input.piece())
 }
@@ -27,7 +27,7 @@ pub(crate) fn run(bytes: &[u8]) {
     world.talk();
 }
 
-/// As the store loads it: one row for each key.
+/// Loads a row as the store does, with one row per key.
 fn load(loaded: &mut Loaded, found: Found) {
     match found {
         Found::Head(head) => {

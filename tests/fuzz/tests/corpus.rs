@@ -1,11 +1,11 @@
-//! What the fuzzer found interesting, tried without it.
+//! Replays the fuzzing corpus without the fuzzer.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use chatty_fuzz::{TARGETS, kinds};
 
-/// Most bytes of all corpora together: they are tried in every run of the tests.
+/// The maximum total size of the corpora, since every test run replays them.
 const CORPORA_BYTES_MAX: u64 = 300 * 1024;
 
 fn inputs(target: &str) -> Vec<PathBuf> {
@@ -17,7 +17,7 @@ fn inputs(target: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Tries everything kept for a target, and nothing at all.
+/// Runs a target on its whole corpus and on empty input.
 fn holds(name: &str) {
     let target = TARGETS.iter().find(|target| target.name == name).unwrap();
     target.run(&[]);
@@ -25,7 +25,7 @@ fn holds(name: &str) {
     assert!(!inputs.is_empty(), "{name} has no corpus");
     for input in inputs {
         let bytes = std::fs::read(&input).unwrap();
-        // The name of a broken one stands above its panic.
+        // The name of a failing input is printed before its panic.
         let tried = std::panic::catch_unwind(|| target.run(&bytes));
         assert!(tried.is_ok(), "{} breaks a promise", input.display());
     }
@@ -62,7 +62,7 @@ corpora! {
 }
 
 #[test]
-fn every_target_has_a_corpus_and_all_together_are_small() {
+fn every_target_has_a_small_corpus() {
     let names: Vec<&str> = TARGETS.iter().map(|target| target.name).collect();
     assert_eq!(names, TRIED);
     let bytes = |file: PathBuf| file.metadata().unwrap().len();
@@ -70,7 +70,7 @@ fn every_target_has_a_corpus_and_all_together_are_small() {
     assert!(all <= CORPORA_BYTES_MAX, "{all} bytes");
 }
 
-/// The inputs of kinds that a target's corpus holds, by the names of their files.
+/// The per-kind inputs in a target's corpus, by file name.
 fn kept_kinds(target: &str) -> Vec<(String, Vec<u8>)> {
     let name = |file: &PathBuf| file.file_name().unwrap().to_string_lossy().into_owned();
     let all = inputs(target).into_iter().map(|file| (name(&file), std::fs::read(&file).unwrap()));
@@ -78,7 +78,7 @@ fn kept_kinds(target: &str) -> Vec<(String, Vec<u8>)> {
 }
 
 #[test]
-fn the_corpora_hold_every_kind_of_value_that_there_is() {
+fn corpora_contain_every_kind() {
     for target in kinds::TARGETS {
         let kept = kept_kinds(target);
         let present: BTreeSet<String> =
@@ -88,7 +88,7 @@ fn the_corpora_hold_every_kind_of_value_that_there_is() {
 }
 
 #[test]
-fn the_kinds_in_the_corpora_are_as_the_project_writes_them() {
+fn corpus_kinds_match_current_encoding() {
     for target in kinds::TARGETS {
         let mut written: Vec<(String, Vec<u8>)> =
             kinds::values(target).into_iter().map(|kind| (kind.name, kind.bytes)).collect();

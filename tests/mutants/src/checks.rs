@@ -1,4 +1,4 @@
-//! The checks that a mutant has to get past: the core's tests that reach it, then the simulator.
+//! The checks that a mutant must survive: the core's tests that reach it, then the simulator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufRead, BufReader};
@@ -9,24 +9,24 @@ use std::time::Duration;
 
 use crate::results::{Outcome, Verdict};
 
-/// Seconds of processor time after which a check that takes a few does not end.
+/// The CPU time after which a check that normally takes a few seconds counts as hung.
 const TEST_SECONDS: u64 = 30;
 const SIMULATOR_SECONDS: u64 = 120;
-/// A mutant may want all memory there is.
+/// A mutant may try to allocate all memory.
 const MEMORY_KIB: u64 = 3 << 20;
-/// Ends what takes too long.
+/// The signal that ends a check that takes too long.
 const SIGKILL: i32 = 9;
-/// Starts a test in an empty folder, on a network that has only this machine's own address.
+/// Starts a test in an empty folder, with only a loopback network.
 const ALONE: &str = "mount -t tmpfs -o size=1g none \"$TMPDIR\" && cd \"$TMPDIR\" && \
                      ip link set lo up && \"$0\" \"$@\"; exit $?";
 
-/// The seeds that a mutant meets in the simulator, in steps: most fall at the first.
+/// The simulator seeds tried on a mutant, in stages. Most mutants are caught in the first.
 pub const SEEDS: &[(u32, u32)] = &[(1, 2), (3, 8), (11, 30), (41, 60)];
 
 /// The core's tests.
 pub struct Tests {
     program: PathBuf,
-    /// What each test reaches.
+    /// The mutants that each test reaches.
     reach: BTreeMap<String, BTreeSet<u32>>,
 }
 
@@ -43,8 +43,8 @@ fn limited(program: &Path, seconds: u64) -> Command {
     quiet(command)
 }
 
-/// One test of a program, with a folder, a network and processes of its own, which end with it or at
-/// the limit: whatever path, address or process a mutant makes up, it is nobody's.
+/// Runs one test in its own mount, network and PID namespaces, which end with it or at the time
+/// limit. Any path, address or process that a mutant invents is thus harmless.
 pub fn alone(program: &Path, test: &str, folder: &Path, limit: Duration) -> Command {
     let mut command = Command::new("timeout");
     command.args(["--foreground", "--signal", "KILL", &limit.as_secs().to_string()]);
@@ -52,7 +52,7 @@ pub fn alone(program: &Path, test: &str, folder: &Path, limit: Duration) -> Comm
     command.args(["--mount-proc", "--propagation", "private", "setsid", "sh", "-c"]);
     command.arg(format!("ulimit -v {MEMORY_KIB}; {ALONE}")).arg(program);
     command.args(["--exact", "--test-threads", "1", test]).stdout(Stdio::null());
-    // Nor does it know who runs it.
+    // Hide the caller's environment too.
     let path = std::env::var_os("PATH").unwrap_or_default();
     command.env_clear().env("PATH", path).env("HOME", folder).env("TMPDIR", folder);
     quiet(command)
@@ -60,13 +60,13 @@ pub fn alone(program: &Path, test: &str, folder: &Path, limit: Duration) -> Comm
 
 fn quiet(mut command: Command) -> Command {
     command.stdin(Stdio::null()).stderr(Stdio::null());
-    // The same cases each time, and no care for the smallest.
+    // Use the same cases every time, and skip shrinking.
     command.env("PROPTEST_RNG_SEED", "1").env("PROPTEST_MAX_SHRINK_ITERS", "0");
     command.env("PROPTEST_DISABLE_FAILURE_PERSISTENCE", "1");
     command
 }
 
-/// What the end of a check says of a mutant; `None` if it passed.
+/// The outcome that a check's exit status implies, or `None` if it passed.
 pub fn judged(status: ExitStatus, by: String) -> Option<Outcome> {
     if status.success() {
         return None;
@@ -76,10 +76,10 @@ pub fn judged(status: ExitStatus, by: String) -> Option<Outcome> {
     Some(Outcome { verdict, by })
 }
 
-/// Runs a program once and learns which mutants it reaches.
+/// Runs a program once and returns the mutants that it reaches.
 ///
 /// # Errors
-/// It fails, or cannot be started.
+/// It fails or cannot be started.
 pub fn reach(mut command: Command, list: &Path) -> Result<BTreeSet<u32>, String> {
     let _ = std::fs::remove_file(list);
     let status = command
@@ -106,7 +106,7 @@ pub fn names(program: &Path) -> Result<Vec<String>, String> {
 }
 
 impl Tests {
-    /// Runs each test once, with every mutant asleep.
+    /// Runs each test once with all mutants disabled.
     ///
     /// # Errors
     /// A test fails.
@@ -121,12 +121,12 @@ impl Tests {
         Ok(Self { program, reach: reached })
     }
 
-    /// How many there are.
+    /// The number of tests.
     pub fn len(&self) -> usize {
         self.reach.len()
     }
 
-    /// What the tests that reach a mutant say; `None` if all pass.
+    /// Runs the tests that reach a mutant. Returns `None` if all pass.
     ///
     /// # Errors
     /// They cannot be started.
@@ -135,7 +135,7 @@ impl Tests {
             self.reach.iter().filter(|(_, reached)| reached.contains(&id)).collect();
         all.sort_by_key(|(_, reached)| reached.len());
         let names: Vec<&String> = all.into_iter().map(|(name, _)| name).collect();
-        // The tests of little come first: they are quick, and about what the mutant changes.
+        // Run the narrowest tests first, since they are quick and likely to cover the mutated code.
         let (near, far) = names.split_at(names.len().min(12));
         for names in [near, far] {
             if names.is_empty() {
@@ -148,7 +148,7 @@ impl Tests {
         Ok(None)
     }
 
-    /// What all tests say of a build with one mutant in it.
+    /// Runs all tests on a build with a single mutant.
     ///
     /// # Errors
     /// They cannot be started.
@@ -188,7 +188,7 @@ impl Tests {
 }
 
 impl Simulator {
-    /// Runs the first seeds once, with every mutant asleep.
+    /// Runs the first seeds once with all mutants disabled.
     ///
     /// # Errors
     /// A seed fails.
@@ -207,7 +207,7 @@ impl Simulator {
     fn seeds(program: &Path, first: u32, seeds: u32) -> Command {
         let mut command = limited(program, SIMULATOR_SECONDS);
         command.args(["run", "--seeds", &seeds.to_string(), "--first", &first.to_string()]);
-        // Others run beside it, and nobody reads the schedule of a seed that fails here.
+        // Other jobs run in parallel, and nobody needs the shrunk schedule of a failing seed.
         command.args(["--threads", "1", "--shrink", "0"]);
         command.stdout(Stdio::null());
         command
@@ -218,7 +218,7 @@ impl Simulator {
         self.reach.contains(&id)
     }
 
-    /// What the seeds say of a mutant; `None` if all pass.
+    /// Runs the seeds on a mutant. Returns `None` if all pass.
     ///
     /// # Errors
     /// They cannot be started.

@@ -1,8 +1,8 @@
-//! The mutants, as `cargo mutants --list` names them.
+//! The mutants, as listed by `cargo mutants --list`.
 //!
-//! A mutant is known by its file, its words and its number among equals in one function: a name
-//! that stays when lines above it move. Its verdict is worth as much as the text of its function:
-//! a fingerprint of that is kept beside it.
+//! A mutant is identified by its file, its description and its index among equal ones in a
+//! function, so its name survives when lines above it move. Its verdict is valid only for the
+//! function's current text, whose fingerprint is stored with it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -14,15 +14,15 @@ use serde::Deserialize;
 /// What a mutant changes, in the words of cargo-mutants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Genre {
-    /// A function returns at once.
+    /// A function returns a fixed value immediately.
     FnValue,
-    /// Another operator stands between two operands.
+    /// A binary operator is replaced.
     BinaryOperator,
-    /// An operator before an operand is gone.
+    /// A unary operator is removed.
     UnaryOperator,
-    /// An arm of a match is gone.
+    /// A match arm is removed.
     MatchArm,
-    /// A guard of a match holds always or never.
+    /// A match guard is always true or always false.
     MatchArmGuard,
     /// A field comes from the base of a struct expression.
     StructField,
@@ -63,17 +63,17 @@ pub struct Mutant {
     pub id: u32,
     /// The source file, from the root of the workspace.
     pub file: String,
-    /// What it does, with a number if its function has several of that name.
+    /// Its description, with a number if its function has several equal ones.
     pub name: String,
     /// What it changes.
     pub genre: Genre,
-    /// What stands there instead.
+    /// The replacement text.
     pub replacement: String,
     /// The bytes of the file that are replaced.
     pub range: Range<usize>,
     /// What its function returns, as written.
     pub returns: String,
-    /// The text that its verdict holds for.
+    /// The fingerprint of the text that its verdict is valid for.
     pub fingerprint: String,
 }
 
@@ -90,7 +90,7 @@ impl<'a> Lines<'a> {
         Self { text, starts: std::iter::once(0).chain(ends).collect() }
     }
 
-    /// The byte at a line from 1 and a column in characters from 0.
+    /// The byte offset of a 1-based line and a 0-based character column.
     pub fn byte(&self, line: usize, column: usize) -> usize {
         let start = self.starts.get(line - 1).copied().unwrap_or(self.text.len());
         let rest = &self.text[start..];
@@ -103,7 +103,7 @@ impl<'a> Lines<'a> {
     }
 }
 
-/// FNV-1a: a fingerprint needs to be the same on every machine, not safe.
+/// FNV-1a. A fingerprint must be portable but need not be cryptographic.
 pub fn fingerprint(text: &str) -> String {
     let hash = text.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
@@ -111,10 +111,10 @@ pub fn fingerprint(text: &str) -> String {
     format!("{:08x}", hash >> 32)
 }
 
-/// All mutants of a crate and the sources they change.
+/// All mutants of a crate and the sources that they change.
 ///
 /// # Errors
-/// cargo-mutants is missing or said something else.
+/// cargo-mutants is missing or its output is unexpected.
 pub fn list(root: &Path, name: &str) -> Result<(Vec<Mutant>, BTreeMap<String, String>), String> {
     let out = Command::new("cargo")
         .args(["mutants", "--list", "--json", "-p", &format!("chatty-{name}")])

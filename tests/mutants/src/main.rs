@@ -1,7 +1,8 @@
-//! `chatty-mutants`: which changes of the core would nobody notice? And which tests notice none?
+//! `chatty-mutants`: finds changes to the core that no check detects, and tests that detect no
+//! change.
 //!
-//! The mutants are those of `cargo mutants --list`; to run them in hours and not days they are
-//! woven into one build. `scripts/mutants` calls this.
+//! The mutants come from `cargo mutants --list`. They are woven into a single build, so that a run
+//! takes hours instead of days. `scripts/mutants` calls this program.
 
 mod checks;
 mod explained;
@@ -70,15 +71,16 @@ struct Cli {
 }
 
 impl Cli {
-    /// Whether a file, or the name of a test, is asked for.
+    /// Whether a file or a test name matches the filter.
     fn names(&self, text: &str) -> bool {
         self.file.is_empty() || self.file.iter().any(|part| text.contains(part))
     }
 
-    /// Whether to try a mutant, by what is kept of it.
+    /// Whether to try a mutant, given its stored result.
     fn wants(&self, kept: Option<&Outcome>, is_explained: bool) -> bool {
         match (kept, self.stage) {
-            // The simulator is for what the tests have met: its silence alone is no verdict.
+            // The simulator runs only on mutants that the tests have tried. Passing it alone is no
+            // verdict.
             (None, stage) => stage != Some(Stage::Simulator),
             (Some(kept), Some(Stage::Simulator)) => match kept.verdict {
                 Verdict::Missed => kept.by == BY_TESTS || self.missed || self.again,

@@ -1,6 +1,7 @@
-//! What became of each mutant, in one small text file for each source file.
+//! The stored result of each mutant, in one small text file per source file.
 //!
-//! A line is a verdict, the fingerprint of the function it holds for, who gave it, and the mutant.
+//! Each line has a verdict, the fingerprint of the function that it is valid for, the check that
+//! gave it, and the mutant.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::{self, Display, Formatter};
@@ -9,12 +10,12 @@ use std::path::{Path, PathBuf};
 use crate::list::Mutant;
 use crate::woven::write;
 
-/// What became of a mutant.
+/// The result of trying a mutant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Verdict {
     /// A check failed.
     Caught,
-    /// A check did not end.
+    /// A check timed out.
     Timeout,
     /// It does not compile.
     Unviable,
@@ -38,12 +39,12 @@ impl Display for Verdict {
     }
 }
 
-/// A verdict and where it comes from.
+/// A verdict and its source.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outcome {
-    /// What became of the mutant.
+    /// The verdict.
     pub verdict: Verdict,
-    /// The test, the seeds or the compiler's code that said so.
+    /// The test, the seeds or the compiler error code that gave it.
     pub by: String,
 }
 
@@ -53,13 +54,13 @@ impl Outcome {
         self.verdict == Verdict::Caught && !self.is_of_simulator()
     }
 
-    /// Whether the simulator has said so, where the tests had said nothing.
+    /// Whether the simulator gave the verdict after the tests had passed.
     pub fn is_of_simulator(&self) -> bool {
         self.by.starts_with("simulator")
     }
 }
 
-/// All that is kept, by file and mutant, with the fingerprint it holds for.
+/// All stored results by file and mutant, with their fingerprints.
 #[derive(Debug)]
 pub struct Results {
     folder: PathBuf,
@@ -71,16 +72,16 @@ fn file_of(folder: &Path, source: &str) -> PathBuf {
     folder.join(format!("{}.txt", short.replace('/', "-")))
 }
 
-/// By name: the fingerprint it holds for, and what was said.
+/// The fingerprint and outcome for each name.
 pub type Kept = BTreeMap<String, (String, Outcome)>;
 
-/// What a file has; of one that is not there, nothing.
+/// Reads a results file. A missing file is empty.
 pub fn read(path: &Path) -> Kept {
     let text = std::fs::read_to_string(path).unwrap_or_default();
     text.lines().filter_map(parse).collect()
 }
 
-/// A line of such a file.
+/// Formats one line of a results file.
 pub fn line(name: &str, fingerprint: &str, outcome: &Outcome) -> String {
     format!("{:<8}\t{fingerprint}\t{}\t{name}\n", outcome.verdict, outcome.by)
 }
@@ -94,7 +95,7 @@ fn parse(line: &str) -> Option<(String, (String, Outcome))> {
 }
 
 impl Results {
-    /// What is kept about these sources.
+    /// Loads the results for these sources.
     pub fn load<'a>(folder: &Path, sources: impl Iterator<Item = &'a String>) -> Self {
         let mut kept = BTreeMap::new();
         for source in sources {
@@ -103,19 +104,19 @@ impl Results {
         Self { folder: folder.to_path_buf(), kept }
     }
 
-    /// What is known of a mutant, if its function is the same as then.
+    /// A mutant's stored result, if its function is unchanged.
     pub fn of(&self, mutant: &Mutant) -> Option<&Outcome> {
         let (print, outcome) = self.kept.get(&mutant.file)?.get(&mutant.name)?;
         (*print == mutant.fingerprint).then_some(outcome)
     }
 
-    /// Keeps a verdict.
+    /// Records a verdict.
     pub fn set(&mut self, mutant: &Mutant, outcome: Outcome) {
         let entry = (mutant.fingerprint.clone(), outcome);
         self.kept.entry(mutant.file.clone()).or_default().insert(mutant.name.clone(), entry);
     }
 
-    /// Leaves out what is kept of mutants, functions and sources that are no more.
+    /// Removes the results of mutants, functions and sources that no longer exist.
     ///
     /// # Errors
     /// A file cannot be written or removed.

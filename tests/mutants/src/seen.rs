@@ -1,5 +1,6 @@
-//! Has each unit test been seen to fail? One that no verdict names is run alone, with mutants that it reaches, until it
-//! fails. What came of that is kept in a file for each crate: a line for each test, with the mutant.
+//! Checks that every unit test can fail. A test that no verdict names is run alone against the
+//! mutants that it reaches until it fails. The results are stored in one file per crate, with a
+//! line for each test and its mutant.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,23 +14,24 @@ use crate::results::{Outcome, Verdict, line, read};
 use crate::session::{Session, each};
 use crate::woven::{Program, write};
 
-/// A test meets at most so many mutants.
+/// The maximum number of mutants tried per test.
 const TRIES: usize = 30;
-/// Without a mutant it ends within this.
+/// The time limit for a test without a mutant.
 const LIMIT: Duration = Duration::from_secs(60);
 
 /// A unit test.
 struct Test {
     program: PathBuf,
     name: String,
-    /// The text that its result holds for.
+    /// The fingerprint of the text that its result is valid for.
     fingerprint: String,
 }
 
-/// Tries the tests of a crate that are wanted, by name and what is kept, and prints those that were never seen to fail.
+/// Tries the tests of a crate that `wants` selects by name and stored result, and prints those that
+/// were never seen to fail.
 ///
 /// # Errors
-/// Something could not be built, run or kept.
+/// Building, running or saving failed.
 pub fn look(
     session: &mut Session<'_>,
     wants: impl Fn(&str, Option<&Outcome>) -> bool,
@@ -44,7 +46,7 @@ pub fn look(
     let mut tests = Vec::new();
     for program in programs {
         for name in names(&program)? {
-            // These wait for a release, see .config/nextest.toml.
+            // These run only before a release: see .config/nextest.toml.
             if !name.split("::").any(|part| part == "long") {
                 let fingerprint = fingerprint(&text_of(&name, copy.sources.values()));
                 tests.push(Test { program: program.clone(), name, fingerprint });
@@ -118,8 +120,8 @@ pub fn look(
     Ok(())
 }
 
-/// Runs a test with one mutant after the other until it fails. Where it hangs, another may tell more: only the second
-/// time ends it.
+/// Runs a test with one mutant after another until it fails. After one timeout it continues, since
+/// another mutant may give a clearer result. A second timeout ends the search.
 fn fail(
     test: &Test,
     mutants: &[&Mutant],
@@ -131,7 +133,7 @@ fn fail(
         let mut command = alone(&test.program, &test.name, folder, limit);
         let status = command.env("CHATTY_MUTANT", mutant.id.to_string()).status();
         let status = status.map_err(|error| error.to_string())?;
-        // Other codes are not a test's: something that starts it has failed.
+        // Other exit codes come from the wrappers, not from the test.
         let is_of_test = matches!(status.code(), None | Some(101 | 128..));
         match judged(status, name_of(mutant)).filter(|_| is_of_test) {
             Some(said) if said.verdict == Verdict::Timeout && hung.is_none() => hung = Some(said),
@@ -143,8 +145,8 @@ fn fail(
     Ok(hung.unwrap_or(Outcome { verdict: Verdict::Missed, by }))
 }
 
-/// Of the mutants that a test reaches those that it is likely to be about: in its own module, one of each function
-/// first, reached by few tests.
+/// The reached mutants that a test most likely covers. It prefers those in the test's own module,
+/// then one per function, then those that few tests reach.
 pub fn nearest<'m>(
     test: &str,
     reached: impl Iterator<Item = &'m Mutant>,
@@ -164,7 +166,7 @@ pub fn nearest<'m>(
     found.into_iter().map(|(_, mutant)| mutant).take(TRIES).collect()
 }
 
-/// The text of a test, found by its name in all files of its crate: from there to the brace that ends it.
+/// The source text of a test, found by name in its crate, up to its closing brace.
 pub fn text_of<'s>(test: &str, sources: impl Iterator<Item = &'s String>) -> String {
     let head = format!("fn {}(", test.rsplit("::").next().unwrap_or(test));
     let mut text = String::new();

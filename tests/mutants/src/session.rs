@@ -1,4 +1,4 @@
-//! Trying mutants, many in one build and some at once.
+//! Tries mutants, many per build and several in parallel.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::results::{Outcome, Results, Verdict};
 use crate::weave;
 use crate::woven::{Copy, Program, Refused};
 
-/// Who has met a mutant that lives.
+/// The checks that a surviving mutant has passed.
 pub const BY_TESTS: &str = "tests";
 const BY_ALL: &str = "tests and simulator";
 
@@ -27,17 +27,17 @@ pub enum Stage {
     Simulator,
 }
 
-/// Mutants under trial.
+/// One run of mutation testing.
 pub struct Session<'a> {
     /// The repository.
     pub root: &'a Path,
     /// The crate, without `chatty-`.
     pub name: &'a str,
-    /// All that there are.
+    /// All mutants of the crate.
     pub mutants: &'a [Mutant],
-    /// What the mutants were listed for.
+    /// The source texts that the mutants were listed from.
     pub sources: &'a BTreeMap<String, String>,
-    /// What is kept of them.
+    /// Their stored results.
     pub results: &'a mut Results,
     /// For how many minutes to start new ones.
     pub minutes: Option<u64>,
@@ -57,7 +57,7 @@ impl Session<'_> {
         self.results.save(&mutant.file, self.mutants)
     }
 
-    /// The first mutant is about to be tried.
+    /// Starts the time limit, just before the first mutant is tried.
     pub fn begin(&mut self) {
         let span = self.minutes.map(|minutes| Duration::from_secs(minutes * 60));
         self.until = self.until.or_else(|| span.map(|span| Instant::now() + span));
@@ -67,10 +67,10 @@ impl Session<'_> {
         self.until.is_some_and(|until| Instant::now() >= until)
     }
 
-    /// Tries these, and keeps the results.
+    /// Tries these mutants and stores the results.
     ///
     /// # Errors
-    /// Something could not be built, run or kept.
+    /// Building, running or saving failed.
     pub fn run(&mut self, wanted: &[&Mutant], stage: Option<Stage>) -> Result<(), String> {
         let left = match stage {
             Some(Stage::Simulator) => wanted.to_vec(),
@@ -82,7 +82,7 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// Tries mutants with the core's tests; what is woven and lives is left.
+    /// Tries mutants with the core's tests and returns the woven ones that survive.
     fn test<'m>(&mut self, wanted: &[&'m Mutant]) -> Result<Vec<&'m Mutant>, String> {
         let (copy, programs, refused) = self.weave(Program::Tests)?;
         for (id, why) in &refused {
@@ -115,7 +115,7 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// What the simulator alone says of mutants that the tests catch.
+    /// Runs only the simulator on mutants that the tests catch, for comparison.
     ///
     /// # Errors
     /// It could not be built or run.
@@ -137,7 +137,8 @@ impl Session<'_> {
         Ok(())
     }
 
-    /// The simulator with all mutants in it, and those of these that are.
+    /// Builds the simulator with all mutants, and returns it with the wanted mutants that it
+    /// contains.
     fn simulator<'m>(
         &mut self,
         wanted: &[&'m Mutant],
@@ -156,12 +157,12 @@ impl Session<'_> {
         Ok((simulator, inside))
     }
 
-    /// Where files of no lasting worth go.
+    /// The folder for temporary files.
     pub fn scratch(&self) -> PathBuf {
         self.root.join("target/mutants")
     }
 
-    /// Holds a check against mutants; what it does not catch is left.
+    /// Runs a check on each mutant and returns the survivors.
     fn try_all<'m>(
         &mut self,
         mutants: &[&'m Mutant],
@@ -179,7 +180,7 @@ impl Session<'_> {
         Ok(left)
     }
 
-    /// Keeps and tells what checks said; whether the mutant is done with.
+    /// Stores and prints a check's result. Returns whether the mutant needs no further checks.
     fn judge(&mut self, m: &Mutant, said: Option<Outcome>, by: &str) -> Result<bool, String> {
         let is_done = said.is_some();
         let outcome = said.unwrap_or(Outcome { verdict: Verdict::Missed, by: by.into() });
@@ -188,10 +189,10 @@ impl Session<'_> {
         Ok(is_done)
     }
 
-    /// Weaves all that compile, and builds.
+    /// Weaves in all mutants that compile, and builds.
     ///
     /// # Errors
-    /// The sources changed meanwhile, or something but a mutant does not compile.
+    /// The sources changed meanwhile, or something other than a mutant does not compile.
     pub fn weave(&self, program: Program) -> Result<Built, String> {
         for (file, text) in self.sources {
             let now = std::fs::read_to_string(self.root.join(file)).map_err(|e| e.to_string())?;
@@ -239,7 +240,7 @@ impl Session<'_> {
         }
     }
 
-    /// Those that cannot be woven, with a build for each.
+    /// Tries the mutants that cannot be woven, with one build each.
     fn alone(&mut self, copy: &Copy, tests: &Tests, mutants: &[&Mutant]) -> Result<(), String> {
         println!("{} mutants need a build of their own", mutants.len());
         for mutant in mutants {
@@ -267,10 +268,10 @@ fn one(programs: Vec<PathBuf>) -> Result<PathBuf, String> {
     programs.into_iter().next().ok_or_else(|| "cargo built no program".into())
 }
 
-/// Checks mutants or tests, some at once, until there is no time left; what is said is taken as it comes.
+/// Checks items in parallel until time runs out, and passes results to `take` as they arrive.
 ///
 /// # Errors
-/// The first of a check, or of what takes its results.
+/// The first error from `check` or `take`.
 pub fn each<'i, T: Sync, S: Send>(
     jobs: usize,
     until: Option<Instant>,
@@ -301,8 +302,8 @@ fn tell(mutant: &Mutant, outcome: &Outcome) {
     println!("{:<8} {} ({})", outcome.verdict, explained::name_of(mutant), outcome.by);
 }
 
-/// Whether what the compiler says of the woven text holds for the mutant alone, too: a type that
-/// has no such value or operator. Of moves, and of some `impl Trait`, it may not.
+/// Whether a compiler error in the woven text also applies to the mutant alone, as when a type
+/// lacks a value or an operator. Errors about moves and some `impl Trait` types may not.
 fn is_final(mutant: &Mutant, why: &Refused) -> bool {
     let is_same = !mutant.returns.contains("impl") || weave::is_iterator(&mutant.returns);
     let codes = ["E0271", "E0277", "E0308", "E0369", "E0368", "E0599", "E0600"];

@@ -1,4 +1,4 @@
-//! Texts before and after.
+//! Tests that compare source texts before and after weaving.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -8,7 +8,7 @@ use crate::list::{Genre, Mutant};
 use crate::seen::{nearest, text_of};
 use crate::weave::{Constants, replace, weave};
 
-/// A mutant that puts `replacement` where `part` stands first in `source`.
+/// Creates a mutant that replaces the first occurrence of `part` in `source` with `replacement`.
 fn mutant(id: u32, source: &str, genre: Genre, part: &str, replacement: &str) -> Mutant {
     let start = source.find(part).unwrap();
     Mutant {
@@ -35,7 +35,7 @@ fn woven(source: &str, mutants: &[Mutant]) -> String {
 }
 
 #[test]
-fn an_operator_is_chosen_when_it_is_needed_and_operands_keep_their_own_mutants() {
+fn operator_is_selected_lazily_and_operands_keep_their_mutants() {
     let source = "fn f(a: u8, b: u8) -> bool { a + b > 1 }";
     let mutants = [
         mutant(1, source, Genre::BinaryOperator, "+", "-"),
@@ -47,12 +47,12 @@ fn an_operator_is_chosen_when_it_is_needed_and_operands_keep_their_own_mutants()
 }
 
 #[test]
-fn a_function_may_return_at_once_and_is_const_no_longer() {
+fn function_mutant_returns_early_and_drops_const() {
     let source = "const fn f() -> u8 { 7 }";
     let one = mutant(1, source, Genre::FnValue, "7", "0");
     let text = " fn f() -> u8 { if crate::woven::on(1) { return 0; } 7 }";
     assert_eq!(woven(source, std::slice::from_ref(&one)), text);
-    // One that a constant needs stays as it is.
+    // A function used in a constant is left unchanged.
     let needed = ["f".to_string()].into();
     assert_eq!(weave(source, &[&one], &needed).map(|woven| woven.text), Ok(source.to_string()));
     assert_eq!(replace(source, &one, &needed).as_deref(), Ok("const fn f() -> u8 { 0 }"));
@@ -60,7 +60,7 @@ fn a_function_may_return_at_once_and_is_const_no_longer() {
 }
 
 #[test]
-fn a_function_may_return_another_iterator() {
+fn function_mutant_can_return_different_iterator_type() {
     let source = "fn f(a: &S) -> impl Iterator<Item = u8> { let b = a.b; b.iter().map(g) }";
     let one = Mutant {
         returns: "-> impl Iterator<Item = u8>".into(),
@@ -71,7 +71,7 @@ fn a_function_may_return_another_iterator() {
                 b.iter().map(g) }) }";
     assert_eq!(woven(source, &[one]), text);
 
-    // One that returns on its way would have to box that, too.
+    // A function with an early return would have to box that value too.
     let source = "fn f() -> impl Iterator<Item = u8> { if c { return g(); } h() }";
     let other = Mutant {
         returns: "-> impl Iterator<Item = u8>".into(),
@@ -82,7 +82,7 @@ fn a_function_may_return_another_iterator() {
 }
 
 #[test]
-fn constants_need_all_that_their_functions_call() {
+fn constants_depend_on_transitively_called_functions() {
     let mut constants = Constants::default();
     let source = "const A: u8 = f(); const fn f() -> u8 { g() } const fn g() -> u8 { 1 } \
                   const fn h() -> u8 { g() }";
@@ -91,7 +91,7 @@ fn constants_need_all_that_their_functions_call() {
 }
 
 #[test]
-fn an_arm_gets_a_guard_and_a_guard_a_choice() {
+fn match_arms_and_guards_are_instrumented() {
     let source = "fn f(a: u8) { match a { 1 => {} 2 if g() => {} _ => {} } }";
     let mutants = [
         mutant(1, source, Genre::MatchArm, "1 => {}", ""),
@@ -107,7 +107,7 @@ fn an_arm_gets_a_guard_and_a_guard_a_choice() {
 }
 
 #[test]
-fn a_negation_and_a_field_are_left_out() {
+fn negations_and_fields_can_be_deleted() {
     let source = "fn f() -> S { S { a: !x, ..b } }";
     let mutants = [mutant(1, source, Genre::StructField, "a: !x,", "")];
     let text = "fn f() -> S { (if crate::woven::on(1) { S {  ..b } } else { S { a: !x, ..b } }) }";
@@ -118,7 +118,7 @@ fn a_negation_and_a_field_are_left_out() {
 }
 
 #[test]
-fn what_cannot_be_woven_is_left_as_it_is() {
+fn unsupported_mutants_leave_source_unchanged() {
     let source = "const A: u8 = 1 + 2; fn f() { if let Some(x) = y && z {} }";
     for (genre, part, other) in
         [(Genre::BinaryOperator, "+", "-"), (Genre::BinaryOperator, "&&", "||")]
@@ -132,7 +132,7 @@ fn what_cannot_be_woven_is_left_as_it_is() {
 }
 
 #[test]
-fn what_lives_has_a_reason_and_what_has_a_reason_lives() {
+fn surviving_mutants_and_justifications_must_match() {
     let text =
         "# Why.\nx.rs: replace + with - in f — the same\nx.rs: delete ! in g — never asked\n";
     let missed = ["x.rs: delete ! in g", "x.rs: delete ! in h"].map(str::to_string).into();
@@ -142,7 +142,7 @@ fn what_lives_has_a_reason_and_what_has_a_reason_lives() {
 }
 
 #[test]
-fn a_test_meets_first_what_it_is_about_and_one_mutant_of_each_function() {
+fn related_mutants_and_one_per_function_are_tried_first() {
     let reached = |id, file: &str, function: &str| Mutant {
         file: format!("crates/core/src/{file}"),
         fingerprint: function.into(),
@@ -161,7 +161,7 @@ fn a_test_meets_first_what_it_is_about_and_one_mutant_of_each_function() {
 }
 
 #[test]
-fn the_text_of_a_test_is_found_by_its_name_and_ends_with_its_brace() {
+fn test_source_is_extracted_by_name_up_to_closing_brace() {
     let sources = ["fn other() {}", "mod tests {\n    fn one() {\n        a();\n    }\n    b\n}\n"];
     let sources = sources.map(str::to_string);
     let text = text_of("x::tests::one", sources.iter());

@@ -1,4 +1,4 @@
-//! What is kept, as a table, and what was missed without a reason.
+//! Prints a table of the stored results, and the mutants that survived without an explanation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use crate::explained::{self, Explained};
 use crate::list::Mutant;
 use crate::results::{Outcome, Results, Verdict};
 
-/// How many of each file were caught, and how many were not.
+/// Prints how many mutants of each file were caught and missed.
 pub fn print_totals(mutants: &[Mutant], results: &Results) {
     let mut files: BTreeMap<&str, [usize; 6]> = BTreeMap::new();
     let mut all = [0; 6];
@@ -43,7 +43,7 @@ pub fn print_totals(mutants: &[Mutant], results: &Results) {
     );
 }
 
-/// What was missed without a reason, and what need not be explained any more.
+/// Prints the unexplained survivors and the explanations that are no longer needed.
 pub fn print_unexplained(mutants: &[Mutant], results: &Results, explained: &Explained) {
     let missed: BTreeSet<String> = mutants
         .iter()

@@ -1,10 +1,10 @@
-//! All mutants of a file in one text, each asleep until its number is called.
+//! Weaves all mutants of a file into one text, each disabled until its number is selected.
 //!
-//! `a + b` becomes `(if crate::woven::on(7) { a - b } else { a + b })`, a function that may return
-//! at once begins with `if crate::woven::on(8) { return … }` (what is `impl Iterator` is boxed), an arm
-//! that may be gone gets a guard. An operator that is replaced keeps its operands, whatever the
-//! precedence of the new one. One build then serves every mutant. What cannot be woven (constants, and what
-//! the compiler refuses) is left to a build of its own.
+//! `a + b` becomes `(if crate::woven::on(7) { a - b } else { a + b })`. A function that may return
+//! early starts with `if crate::woven::on(8) { return … }` (an `impl Iterator` is boxed), and a
+//! removable arm gets a guard. A replaced operator keeps its operands regardless of the new
+//! precedence. One build then serves every mutant. Mutants that cannot be woven (in constants, or
+//! rejected by the compiler) get a build of their own.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -20,18 +20,18 @@ use crate::list::{Genre, Lines, Mutant};
 pub struct Woven {
     /// The text.
     pub text: String,
-    /// Where the code of each mutant stands.
+    /// The byte range of each mutant's code.
     pub places: Vec<(Range<usize>, u32)>,
 }
 
-/// Something put around a part of the text.
+/// Text inserted around a range of the source.
 struct Edit {
     range: Range<usize>,
     before: String,
-    /// Where mutants' code stands in `before`.
+    /// The byte ranges of mutant code in `before`.
     places: Vec<(Range<usize>, u32)>,
     after: &'static str,
-    /// Whether the part itself is left out.
+    /// Whether the range itself is removed.
     cut: bool,
 }
 
@@ -47,17 +47,17 @@ pub struct Constants {
 }
 
 impl Constants {
-    /// Looks through one more source.
+    /// Scans another source file.
     ///
     /// # Errors
-    /// It is no Rust.
+    /// It is not valid Rust.
     pub fn read(&mut self, source: &str) -> Result<(), String> {
         let file = syn::parse_file(source).map_err(|error| error.to_string())?;
         self.visit_file(&file);
         Ok(())
     }
 
-    /// All that have to stay `const`.
+    /// All functions that must stay `const`.
     pub fn closed(mut self) -> BTreeSet<String> {
         loop {
             let more: BTreeSet<String> = self
@@ -131,14 +131,14 @@ struct Weaver<'a> {
     at: BTreeMap<usize, Vec<&'a Mutant>>,
     constants: &'a BTreeSet<String>,
     edits: Vec<Edit>,
-    /// Depth of what is computed by the compiler.
+    /// The nesting depth of compile-time contexts.
     fixed: usize,
 }
 
-/// Weaves all `mutants`, which are all of one file, into its source.
+/// Weaves `mutants`, which all belong to one file, into its source.
 ///
 /// # Errors
-/// It is no Rust.
+/// It is not valid Rust.
 pub fn weave(
     source: &str,
     mutants: &[&Mutant],
@@ -150,10 +150,10 @@ pub fn weave(
     Ok(render(source, weaver.edits))
 }
 
-/// The source with one mutant alone, and no way to turn it off.
+/// The source with a single, unconditional mutant.
 ///
 /// # Errors
-/// It is no Rust.
+/// It is not valid Rust.
 pub fn replace(
     source: &str,
     mutant: &Mutant,
@@ -201,7 +201,7 @@ impl<'a> Weaver<'a> {
         format!("{}{}{}", &self.source[before], mutant.replacement, &self.source[after])
     }
 
-    /// Makes an expression a choice between it and what the mutants make of it.
+    /// Turns an expression into a choice between the original and its mutants.
     fn choose(&mut self, range: Range<usize>, mutants: &[&Mutant]) {
         if mutants.is_empty() {
             return;
@@ -242,7 +242,7 @@ impl<'a> Weaver<'a> {
         }
     }
 
-    /// A function of this body may return at once.
+    /// Inserts the early returns of a function body's mutants.
     fn returns(&mut self, body: Range<usize>) {
         let (mut before, mut places, mut boxed) = (String::new(), Vec::new(), false);
         for mutant in self.mutants(body.start, Genre::FnValue) {
@@ -367,7 +367,7 @@ impl<'ast> Visit<'ast> for Weaver<'_> {
     fn visit_variant(&mut self, _: &'ast syn::Variant) {}
 }
 
-/// Applies edits: of two around the same text, the earlier is the outer one.
+/// Applies edits. Of two around the same text, the earlier is the outer one.
 fn render(source: &str, edits: Vec<Edit>) -> Woven {
     let mut order: Vec<&Edit> = edits.iter().collect();
     order.sort_by_key(|edit| {
@@ -396,7 +396,7 @@ fn render(source: &str, edits: Vec<Edit>) -> Woven {
     woven
 }
 
-/// Ends all that end at or before `until`.
+/// Closes all edits that end at or before `until`.
 fn close(source: &str, woven: &mut Woven, open: &mut Vec<&Edit>, at: &mut usize, until: usize) {
     while let Some(edit) = open.pop_if(|edit| edit.range.end <= until) {
         woven.text += &source[*at..edit.range.end];

@@ -1,4 +1,4 @@
-//! A copy of a crate, and of what it is built with, that has all its mutants in it and is built once.
+//! A copy of a crate and its dependencies with all mutants woven in, built once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -9,12 +9,12 @@ use serde::Deserialize;
 use crate::list::{Genre, Mutant};
 use crate::weave::{self, Constants, Woven};
 
-/// Asks which mutant is awake; written into the roots of the crate.
+/// The code that selects the active mutant. It is appended to the crate roots.
 const SWITCH: &str = include_str!("switch.rs.in");
-/// They begin with it.
+/// The prefix of the crate roots.
 const HEAD: &str = "#![allow(warnings)]\n";
 
-/// What may be built of the copy.
+/// What can be built from the copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Program {
     /// The crate's own tests.
@@ -23,7 +23,7 @@ pub enum Program {
     Simulator,
 }
 
-/// The copy.
+/// A copy of the workspace with mutants woven in.
 pub struct Copy {
     root: PathBuf,
     /// The crate's name, without `chatty-`.
@@ -31,16 +31,16 @@ pub struct Copy {
     folder: PathBuf,
     constants: BTreeSet<String>,
     places: BTreeMap<String, Woven>,
-    /// Those that take an arm away, function by function.
+    /// The mutants that remove a match arm, grouped by function.
     arms: Vec<Vec<u32>>,
-    /// The sources as they were when it was made: they may change while it is used.
+    /// The sources at the time of copying. The originals may change while it is in use.
     pub sources: BTreeMap<String, String>,
 }
 
-/// A mutant that does not compile.
+/// The compiler's error for a mutant that does not compile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refused {
-    /// The compiler's code for it.
+    /// The error code.
     pub code: String,
     /// Its first line.
     pub message: String,
@@ -76,9 +76,9 @@ struct Diagnostic {
     rendered: Option<String>,
 }
 
-/// What is copied for the core: what it is tried with, too.
+/// The folders copied for the core, including the crates that test it.
 const CORE: &[&str] = &["crates/core", "crates/page/unicode", "crates/view", "simulations"];
-/// For another crate: all that it may need. The server's tests take a file of `tests/src`.
+/// The folders copied for any other crate. The server's tests include a file of `tests/src`.
 const OTHERS: &[&str] = &["crates", "tests/src"];
 
 fn files(folder: &Path, found: &mut Vec<PathBuf>) -> Result<(), String> {
@@ -100,10 +100,10 @@ fn read(path: &Path) -> Result<String, String> {
     std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// Writes only what is new: an untouched file is not compiled again.
+/// Writes a file only if it changed, so that it is not recompiled.
 ///
 /// # Errors
-/// The system's, with the path.
+/// The I/O error, with the path.
 pub fn write(path: &Path, text: &[u8]) -> Result<(), String> {
     if std::fs::read(path).is_ok_and(|old| old == text) {
         return Ok(());
@@ -114,7 +114,8 @@ pub fn write(path: &Path, text: &[u8]) -> Result<(), String> {
         .map_err(|error| format!("{}: {error}", path.display()))
 }
 
-/// An error about a match that lacks cases points at none of its arms, but its text has one of them.
+/// Groups arm-removing mutants by function. A non-exhaustive match error points at no arm, but its
+/// text contains one.
 fn arms(mutants: &[&Mutant]) -> Vec<Vec<u32>> {
     let mut arms: BTreeMap<(&str, &str), Vec<u32>> = BTreeMap::new();
     for mutant in mutants.iter().filter(|mutant| mutant.genre == Genre::MatchArm) {
@@ -123,7 +124,7 @@ fn arms(mutants: &[&Mutant]) -> Vec<Vec<u32>> {
     arms.into_values().collect()
 }
 
-/// Whether an error shows the place of a mutant.
+/// Whether an error's text contains a mutant's switch.
 fn names(error: &str, id: u32) -> bool {
     error.contains(&format!("woven::on({id})"))
 }
@@ -146,8 +147,8 @@ impl Copy {
         for file in found {
             let path = file.strip_prefix(root).map_err(|error| error.to_string())?;
             let path = path.to_string_lossy().into_owned();
-            // A `const fn` of the simulator cannot call what is no `const fn` any more. Of what calls other crates
-            // nothing is built.
+            // A `const fn` of the simulator cannot call a function that is no longer `const`. For
+            // other crates, no dependents are built.
             if path.ends_with(".rs") && (is_core || path.starts_with(&source)) {
                 let text = read(&file)?;
                 constants.read(&text).map_err(|error| format!("{path}: {error}"))?;
@@ -220,10 +221,10 @@ impl Copy {
         woven.map_or(Ok(()), |woven| write(&self.folder.join(file), woven.text.as_bytes()))
     }
 
-    /// Builds the programs of it; `Err` has the mutants that the compiler refuses.
+    /// Builds the programs. The inner `Err` holds the mutants that do not compile.
     ///
     /// # Errors
-    /// The outer one: something else does not compile.
+    /// Something other than a mutant does not compile.
     pub fn build(
         &self,
         program: Program,
@@ -304,7 +305,8 @@ impl Copy {
         })
     }
 
-    /// All mutants of the function that an error points into: what was put around its code may not suit it.
+    /// All mutants of the function that an error points into, since the inserted wrappers may have
+    /// caused it.
     fn beside(&self, error: &Diagnostic) -> Vec<u32> {
         let mut found = Vec::new();
         for span in error.spans.iter().filter(|span| span.is_primary) {

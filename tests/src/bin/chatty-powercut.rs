@@ -1,4 +1,4 @@
-//! Cuts the power of recorded programs at many moments: `scripts/powercut --help`.
+//! Simulates power cuts at many points of recorded runs. See `scripts/powercut --help`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

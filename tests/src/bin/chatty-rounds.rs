@@ -1,5 +1,6 @@
-//! `chatty-rounds`: rounds of faults on real servers, each held against the promises.
-//! `scripts/rounds` and `scripts/torture` build and run it; `docs/testing.md` says how to read the results.
+//! `chatty-rounds`: runs rounds of fault injection on real servers and checks each against the
+//! guarantees. `scripts/rounds` and `scripts/torture` build and run it. `docs/testing.md` explains
+//! the results.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -90,7 +91,7 @@ struct TortureArguments {
     longest: u64,
 }
 
-/// A fault, by its name.
+/// A fault as a command-line argument.
 #[derive(Debug, Clone, Copy)]
 struct Wanted(Fault);
 
@@ -191,7 +192,7 @@ fn make(folder: &Path) -> Result<PathBuf, String> {
     folder.canonicalize().map_err(failed)
 }
 
-/// Makes the folder of this run, clears those that dead runs left, and runs inside namespaces.
+/// Creates this run's folder, removes those of dead runs, and runs inside namespaces.
 fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCode {
     let base = arguments.folder.clone().unwrap_or_else(|| repository().join("target/torture"));
     let seed = arguments.seed();
@@ -207,7 +208,7 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
             return ExitCode::FAILURE;
         }
     };
-    // The seed is drawn once.
+    // Choose the seed only once.
     let drawn = match arguments.seed {
         Some(_) => Vec::new(),
         None => vec!["--seed".to_owned(), seed.to_string()],
@@ -216,15 +217,15 @@ fn torture_outside(arguments: &Arguments, torture: &TortureArguments) -> ExitCod
     if let Err(why) = fs::remove_dir_all(&work) {
         eprintln!("{}: {why}", work.display());
     }
-    // Nothing stays of a run that kept every promise: this removes only what is empty.
+    // A successful run leaves nothing behind. This removes the folder only if it is empty.
     let _ = fs::remove_dir(&base);
     code
 }
 
-/// How the folder of a run begins; its process follows.
+/// The prefix of a run's folder, followed by its process id.
 const RUN: &str = "run-";
 
-/// Removes the folders of runs whose process is gone: all else of them went with it.
+/// Removes the folders of runs whose process is gone. Their other resources ended with it.
 fn clear_dead_runs(base: &Path) -> Result<(), String> {
     let failed = |error: std::io::Error| format!("{}: {error}", base.display());
     for entry in fs::read_dir(base).map_err(failed)?.flatten() {
@@ -265,13 +266,13 @@ fn torture_inside(
     Ok(verdict)
 }
 
-/// Runs this program again with a network, mounts and processes of its own.
+/// Re-executes this program in its own network, mount and PID namespaces.
 fn go_inside(told: &Path) -> ExitCode {
     inside(told, &[])
 }
 
-/// Runs this program again with a network, mounts and processes of its own, which all end with it;
-/// and it ends with this process, however that ends.
+/// Re-executes this program in its own network, mount and PID namespaces, which end with it. It
+/// ends with this process, however that ends.
 fn inside(told: &Path, more: &[String]) -> ExitCode {
     let ran = std::env::current_exe().and_then(|program| {
         Command::new("setpriv")

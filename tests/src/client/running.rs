@@ -1,4 +1,4 @@
-//! The `chatty` program while it runs: what it prints, and when.
+//! Long-running `chatty` processes, whose output is recorded with timestamps.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
@@ -14,7 +14,7 @@ use serde_json::Value;
 use super::{key, parse_line, text};
 use crate::wait::{LONG, eventually};
 
-/// What a running client printed so far.
+/// What a running client has printed so far.
 #[derive(Debug, Default)]
 struct Printed {
     lines: Mutex<Vec<(Instant, Value)>>,
@@ -48,7 +48,7 @@ impl Printed {
     }
 }
 
-/// A client process whose output is read as it comes; dropped, it is killed.
+/// A client process whose output is read as it arrives. Dropping it kills the process.
 #[derive(Debug)]
 struct Running {
     child: Child,
@@ -126,7 +126,7 @@ impl Drop for Running {
     }
 }
 
-/// `chatty tail`, running.
+/// A running `chatty tail`.
 #[derive(Debug)]
 pub struct Tail(Running);
 
@@ -160,7 +160,7 @@ impl Tail {
         messages
     }
 
-    /// Waits until a message with that text is shown; says when it was.
+    /// Waits until a message with this text is shown, and returns when that happened.
     #[track_caller]
     pub fn shows(&self, wanted: &str) -> (Instant, Value) {
         self.0.find(&format!("{wanted:?} is shown"), LONG, |object| text(object) == wanted)
@@ -186,7 +186,7 @@ impl Tail {
         self.0.printed.all()
     }
 
-    /// What it said on standard error.
+    /// Its standard error so far.
     pub fn said(&self) -> String {
         self.0.said()
     }
@@ -198,7 +198,7 @@ impl Tail {
     }
 }
 
-/// `chatty send --stdin`, running.
+/// A running `chatty send --stdin`.
 #[derive(Debug)]
 pub struct Flow {
     running: Running,
@@ -217,10 +217,10 @@ impl Flow {
         Self { running, input, texts: Vec::new(), sent: Vec::new() }
     }
 
-    /// Sends a line; gives its number, which receipts carry.
+    /// Sends a line and returns its number, which receipts carry.
     ///
     /// # Panics
-    /// If the client ended.
+    /// If the client has exited.
     #[track_caller]
     pub fn line(&mut self, text: &str) -> usize {
         let input = self.input.as_mut().expect("the input is open");
@@ -230,7 +230,7 @@ impl Flow {
         self.texts.len()
     }
 
-    /// Waits until that line is acknowledged; says when it was.
+    /// Waits until a line is acknowledged, and returns when that happened.
     #[track_caller]
     pub fn acknowledged(&self, line: usize) -> (Instant, Value) {
         self.running.find(&format!("line {line} is acknowledged"), LONG, |receipt| {
@@ -251,7 +251,7 @@ impl Flow {
         self.texts.iter().map(String::as_str).zip(self.sent.iter().copied())
     }
 
-    /// How long each line that is acknowledged waited for its first receipt.
+    /// The time from sending each acknowledged line to its first receipt.
     pub fn waits(&self) -> Vec<Duration> {
         let lines = self.running.printed.lines.lock().expect("no reader panicked");
         let mut first = BTreeMap::new();
@@ -306,14 +306,14 @@ impl Flow {
         all.filter(|(_, level)| level == "replicated").map(|(text, _)| text).collect()
     }
 
-    /// Ends the input, waits until the client ends.
+    /// Closes the input and waits until the client exits.
     #[track_caller]
     pub fn finish(&mut self) -> ExitStatus {
         self.input = None;
         self.running.wait_end(LONG)
     }
 
-    /// What it said on standard error.
+    /// Its standard error so far.
     pub fn said(&self) -> String {
         self.running.said()
     }

@@ -1,5 +1,5 @@
-//! Processes, found by their command lines. That of a server names its configuration, and `scripts/cluster` finds it
-//! by that, too; but starting a shell each time takes long.
+//! Finds processes by their command lines. A server's command line names its configuration.
+//! `scripts/cluster` uses the same method, but starting a shell each time is slow.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 
 use crate::wait::SHORT;
 
-/// All processes, each with its command line, whose words end with a zero.
+/// All processes with their NUL-separated command lines.
 fn command_lines() -> impl Iterator<Item = (i32, String)> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -22,35 +22,36 @@ fn command_lines() -> impl Iterator<Item = (i32, String)> {
     })
 }
 
-/// The processes whose command line names a folder or something in it, each with that line.
+/// The processes whose command line names a folder or something in it, with that command line.
 ///
 /// # Panics
-/// If its path is no text.
+/// If the path is not UTF-8.
 pub fn processes_of(folder: &Path) -> BTreeMap<i32, String> {
     let folder = folder.to_str().expect("a readable path");
     command_lines().filter(|(_, line)| line.contains(folder)).collect()
 }
 
-/// The servers that run with a configuration that is wanted.
+/// The servers whose configuration file matches.
 pub(super) fn servers(is_wanted: impl Fn(&Path) -> bool) -> Vec<Pid> {
     let runs = |(_, line): &(i32, String)| configuration(line).is_some_and(&is_wanted);
     command_lines().filter(runs).map(|(pid, _)| Pid::from_raw(pid)).collect()
 }
 
-/// The configuration with which a process with that command line runs a server, if it does.
+/// The configuration file in a server's command line, or `None` for other processes.
 fn configuration(line: &str) -> Option<&Path> {
     let mut words = line.split('\0').skip(1);
     let is_server = words.next() == Some("run") && words.next() == Some("--config");
     words.next().filter(|_| is_server).map(Path::new)
 }
 
-/// What the system says of each thread of a process.
+/// The `stat` line of each thread of a process.
 pub(super) fn threads(pid: Pid) -> Vec<String> {
     let tasks = fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten();
     tasks.filter_map(|task| fs::read_to_string(task.path().join("stat")).ok()).collect()
 }
 
-/// Kills these processes, paused ones too, and returns when they have let go of their ports and files.
+/// Kills these processes, including stopped ones, and waits until they have released their ports
+/// and files.
 pub(super) fn end(pids: &[Pid]) {
     for pid in pids {
         let _ = kill(*pid, Signal::SIGKILL);
@@ -58,17 +59,17 @@ pub(super) fn end(pids: &[Pid]) {
     wait_for_the_end(pids);
 }
 
-/// Returns when these processes, which were killed, have let go of their ports and files.
+/// Waits until these killed processes have released their ports and files.
 pub(super) fn wait_for_the_end(pids: &[Pid]) {
-    // No panic if that fails: this runs while a test fails, too.
+    // Don't panic on a timeout, because this also runs while a test is failing.
     let until = Instant::now() + SHORT;
     while !pids.iter().all(|pid| has_ended(*pid)) && Instant::now() < until {
         std::thread::sleep(Duration::from_millis(5));
     }
 }
 
-/// Whether nothing is left but perhaps an entry that waits for the parent. A killed process holds its ports and
-/// files until its last thread is gone.
+/// Whether at most a zombie is left. A killed process holds its ports and files until its last
+/// thread is gone.
 fn has_ended(pid: Pid) -> bool {
     let threads = threads(pid);
     threads.len() <= 1 && threads.iter().all(|stat| stat.contains(") Z ") || stat.contains(") X "))

@@ -1,8 +1,9 @@
-//! A disk whose power may be cut at any moment.
+//! A model of a disk whose power can be cut at any moment.
 //!
-//! What was synced is there. Of what was written since, each page (or sector) may be there or not, in
-//! whatever state it was in between. Names of files are kept in the order in which they were changed;
-//! in [`Names::Synced`] only those are kept whose folder was synced, as POSIX has it.
+//! Synced data survives. Each page (or sector) written since may be in any of its intermediate
+//! states. Directory changes survive in the order in which they were made. With
+//! [`DirectoryDurability::Synced`], only those in synced folders survive, which is all that POSIX
+//! guarantees.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -18,10 +19,10 @@ use super::trace::Deed;
 const PAGE: usize = 4096;
 const SECTOR: usize = 512;
 
-/// What is kept of changes to folders.
+/// Which directory changes survive a power cut.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Names {
-    /// All up to some moment after the last that was synced, as most file systems do.
+    /// A prefix that includes at least the last synced change, as on most file systems.
     InOrder,
     /// Only what was synced.
     Synced,
@@ -38,10 +39,10 @@ enum Node {
 
 /// Entries of each folder; the first is the root.
 type Folders = Vec<BTreeMap<OsString, Node>>;
-/// Entries that change together: what each is afterwards.
+/// Directory entries that change atomically, with their new values.
 type Change = Vec<(FolderId, OsString, Option<Node>)>;
 
-/// What a file has, without the pages that hold nothing but zeroes.
+/// A file's contents, omitting pages of zeroes.
 #[derive(Clone, Debug, Default)]
 struct Content {
     length: u64,
@@ -90,7 +91,7 @@ enum Since {
     Resize(u64),
 }
 
-/// What was synced of a file, and what was done to it since.
+/// A file's synced contents and the changes made since.
 #[derive(Clone, Debug, Default)]
 struct Kept {
     synced: Content,
@@ -108,13 +109,13 @@ impl Kept {
         }
     }
 
-    /// What the disk may have if the power goes now.
+    /// One possible state of the file if the power is cut now.
     fn after_cut(&self, rng: &mut Rng, unit: usize) -> Content {
         let mut content = self.synced.clone();
         if self.since.is_empty() {
             return content;
         }
-        // In some states most of it arrived, in others nearly nothing.
+        // Vary the loss rate from almost nothing to almost everything.
         let lost_of_16 = [0, 1, 4, 8, 15][rng.below(5) as usize];
         let mut stale: BTreeSet<u64> = BTreeSet::new();
         let mut length = content.length;
@@ -152,12 +153,13 @@ impl Kept {
     }
 }
 
-/// See the module.
+/// The disk model. See the module documentation.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
     files: Vec<Kept>,
     now: Folders,
-    /// What is there for certain if changes are kept in order, and those after it.
+    /// The entries that certainly survive if changes persist in order. `pending` has the later
+    /// changes.
     in_order: Folders,
     pending: Vec<Change>,
     synced: Folders,
@@ -209,7 +211,7 @@ impl Disk {
         })
     }
 
-    /// The folder that a path lies in, and its name there.
+    /// The folder that contains a path, and its name there.
     fn place(&self, path: &Path) -> Result<(FolderId, OsString), String> {
         let strange = || format!("{} lies nowhere", path.display());
         let name = path.file_name().ok_or_else(strange)?.to_owned();
@@ -231,10 +233,10 @@ impl Disk {
         self.pending.push(change);
     }
 
-    /// Does what a program did.
+    /// Applies a recorded operation.
     ///
     /// # Errors
-    /// It cannot have done that here: the recording has a hole.
+    /// The operation is impossible in this state, so the recording is incomplete.
     pub fn apply(&mut self, deed: &Deed) -> Result<(), String> {
         match deed {
             Deed::Open { path, empty } => {
@@ -298,12 +300,12 @@ impl Disk {
         }
     }
 
-    /// Whether something is not on the disk for certain.
+    /// Whether any change is unsynced.
     pub fn is_unsure(&self) -> bool {
         !self.pending.is_empty() || self.files.iter().any(|file| !file.since.is_empty())
     }
 
-    /// Writes into a new folder what the disk may have if the power goes now.
+    /// Writes one possible state after a power cut into a new folder.
     ///
     /// # Errors
     /// The folder cannot be written.
@@ -352,7 +354,8 @@ fn apply(to: &mut Folders, change: &Change) {
 mod tests {
     use super::*;
 
-    /// Everything that a cut after these deeds can leave of `a`; `None`: no file.
+    /// All contents of file `a` that a power cut after these operations can leave. `None` means no
+    /// file.
     fn left(deeds: &[Deed], names: Names) -> BTreeSet<Option<Vec<u8>>> {
         let folder =
             std::env::temp_dir().join(format!("chatty-cut-{}-{names:?}", std::process::id()));
@@ -371,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_synced_is_there_and_of_the_rest_each_sector_may_be() {
+    fn synced_data_survives_and_unsynced_sectors_may() {
         let a = || "a".into();
         let deeds = [
             Deed::Open { path: a(), empty: false },
@@ -386,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_whose_folder_was_not_synced_may_be_gone_and_in_strict_eyes_is() {
+    fn name_in_unsynced_folder_may_be_lost() {
         let deeds = [
             Deed::Open { path: "b".into(), empty: false },
             Deed::Write { path: "b".into(), at: None, bytes: b"x".to_vec() },

@@ -1,9 +1,10 @@
-//! Cuts the power of a recorded server at any moment, and starts it again on what the disk may have.
+//! Crash-consistency testing: cuts the power of a recorded server at any moment and restarts it on
+//! what the disk may hold.
 //!
-//! A real program works under `strace`, which writes down all that it does to its files (`trace.rs`).
-//! From that the folder is rebuilt as a cut at some moment could have left it (`disk.rs`), the
-//! program is started on it, and everything that had been acknowledged by then is demanded
-//! (`scenes.rs`). Pillai et al. did this first, with ALICE (OSDI 2014).
+//! A real program runs under `strace`, which records its file operations (`trace.rs`). From these,
+//! the folder is rebuilt as a power cut could have left it (`disk.rs`). The program is started on
+//! that folder and must have everything that it had acknowledged by then (`scenarios.rs`). The
+//! method is that of ALICE (Pillai et al., OSDI 2014).
 
 mod disk;
 mod place;
@@ -25,39 +26,41 @@ use disk::Names;
 pub use scenes::Scene;
 use scenes::{Lines, Recording, record, revive};
 
-/// Servers started beside each other.
+/// The number of servers started in parallel.
 const WORKERS: u16 = 2;
-/// Failures told in full.
+/// How many failures are reported in full.
 const TOLD_MAX: usize = 20;
 
-/// What to look at.
+/// The parameters of an exploration.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// What is recorded.
+    /// The scenario to record.
     pub scene: Scene,
-    /// How many disks.
+    /// How many disk states to check.
     pub states: u64,
-    /// The same seed cuts at the same places of the recording; no two recordings are the same.
+    /// The same seed cuts at the same points of a recording, although no two recordings are
+    /// identical.
     pub seed: u64,
-    /// Syncs of paths with this in them are left out, as if the program had forgotten them: an
-    /// explorer that does not notice sees nothing.
+    /// Omits syncs of paths that contain this text, as if the program had forgotten them. This
+    /// verifies that the explorer can detect a bug.
     pub forget: Option<String>,
 }
 
-/// What came of a scene.
+/// The result of exploring a scenario.
 #[derive(Debug, Default)]
 pub struct Outcome {
     /// How many disks were rebuilt.
     pub states: u64,
     /// How many of them had something that was not synced.
     pub torn: u64,
-    /// Those on which something acknowledged was lost or stood twice, or nothing started.
+    /// The states in which something acknowledged was lost or duplicated, or the server did not
+    /// start.
     pub failures: Vec<String>,
     /// The longest start.
     pub slowest: Duration,
 }
 
-/// One disk to be looked at.
+/// One disk state to check.
 struct Left {
     name: String,
     nth: u64,
@@ -66,10 +69,10 @@ struct Left {
     torn: bool,
 }
 
-/// Records a scene once and looks at some of the disks that it can leave.
+/// Records a scenario once and checks some of the disk states that it can leave.
 ///
 /// # Errors
-/// The scene cannot be recorded here.
+/// The scenario cannot be recorded here.
 pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
     let (scene, ports) = (plan.scene, Ports::take());
     let folder = folder.join(scene.name());
@@ -97,8 +100,8 @@ pub fn explore(plan: &Plan, folder: &Path) -> Result<Outcome, String> {
     Ok(outcome)
 }
 
-/// Where to cut: everywhere alike, and every second time where names of files change, which is rare
-/// and where most can go wrong.
+/// Chooses the cut points: half uniformly, and half near directory changes, which are rare and the
+/// most error-prone.
 fn moments(recording: &Recording, states: u64, rng: &mut Rng) -> Vec<usize> {
     use trace::Deed;
     let plain = |deed: &Deed| matches!(deed, Deed::Write { .. } | Deed::Sync(_));
@@ -115,7 +118,7 @@ fn moments(recording: &Recording, states: u64, rng: &mut Rng) -> Vec<usize> {
     moments
 }
 
-/// Does again what was recorded, and rebuilds the disk at each of the moments.
+/// Replays the recording and rebuilds the disk at each cut point.
 fn cut(
     recording: &Recording,
     folder: &Path,
@@ -182,7 +185,8 @@ fn work(
     }
 }
 
-/// Whether everything acknowledged before that moment is there, once, and nothing that nobody said.
+/// Checks that everything acknowledged before `at` exists exactly once, and that nothing exists
+/// that was not sent.
 fn compare(said: &Lines, at: f64, found: &[String]) -> Result<(), String> {
     let short = |text: &str| text.chars().take(30).collect::<String>();
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
@@ -218,7 +222,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_lost_a_doubled_and_an_invented_line_are_told_apart() {
+    fn lost_duplicated_and_invented_messages_are_distinguished() {
         let said = BTreeMap::from([("a".to_owned(), Some(1.0)), ("b".to_owned(), Some(3.0))]);
         let found =
             |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect::<Vec<_>>();

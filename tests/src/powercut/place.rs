@@ -1,4 +1,4 @@
-//! A cluster of one server in a folder, and the programs that work on it.
+//! A single-server cluster in a folder, and the programs that work on it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,10 +12,10 @@ use crate::cluster::programs;
 use crate::server::Server;
 use crate::system::{at, output, succeed};
 
-/// Time limit for a server to be there again, whatever the cut left.
+/// The time limit for a server to start after any power cut.
 const START_MAX: Duration = Duration::from_secs(10);
 
-/// Everything of one server and its people in one folder.
+/// One server and its users' files, in one folder.
 #[derive(Clone, Debug)]
 pub struct Place {
     /// The folder.
@@ -34,7 +34,7 @@ impl Place {
         Ok(place)
     }
 
-    /// A place whose folder was copied or rebuilt from another: its server listens elsewhere.
+    /// The fixture in a copied or rebuilt folder, with its server on another port.
     pub fn moved(&self, root: &Path, port: u16) -> Result<Self, String> {
         let place = Self { root: root.to_owned(), port };
         for file in [place.server().config(), place.cluster().join("client.toml")] {
@@ -53,7 +53,7 @@ impl Place {
         self.root.join("cluster")
     }
 
-    /// The server. Its log lies beside the folder, so that it is not on the disk that is looked at.
+    /// The server. Its log is next to the folder, so that it is not on the disk under test.
     pub fn server(&self) -> Server {
         Server::of(&self.cluster(), "s1").logging_to(self.root.with_extension("log"))
     }
@@ -65,7 +65,7 @@ impl Place {
         command
     }
 
-    /// `chatty` as somebody whose accounts are in `state`.
+    /// `chatty` for a user whose accounts are in `state`.
     pub fn chat(&self, nick: &str, state: &Path) -> Command {
         let mut command = Command::new(programs().join("chatty"));
         command.arg("--cluster").arg(self.cluster()).args(["--nick", nick]);
@@ -73,7 +73,7 @@ impl Place {
         command
     }
 
-    /// Runs the server; what it does to its files is written to `log`, if one is given.
+    /// Starts the server. If `log` is given, its file operations are recorded there.
     pub fn start(&self, log: Option<&Path>) -> Result<Server, String> {
         let server = self.server();
         let mut server = match log {
@@ -85,7 +85,7 @@ impl Place {
         Ok(server)
     }
 
-    /// The texts of the lobby, as a stranger reads them.
+    /// The lobby's messages, as a new user reads them.
     pub fn lobby(&self) -> Result<Vec<String>, String> {
         let state = self.root.with_extension("state");
         let _ = fs::remove_dir_all(&state);

@@ -1,4 +1,4 @@
-//! What is recorded, and what must be there after a cut at any moment of it.
+//! The recorded scenarios, and what must survive a power cut at any point of them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,27 +16,27 @@ use super::place::Place;
 use super::trace::{self, Step, strace};
 use crate::system::{inside, pid_of, succeed};
 
-/// Something that people do. The power may be cut at any moment of it.
+/// A user or operator activity, during which the power may be cut at any moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scene {
-    /// A first start, lines of all lengths, a stop, a second start.
+    /// A first start, messages of all lengths, a stop and a second start.
     Talk,
-    /// Enough is said that journals are turned over and tables are written.
+    /// Enough messages that journals are rotated and tables are written.
     Tables,
-    /// A server mends its database.
+    /// A server repairs its database.
     Mend,
-    /// A backup takes the place of an older one.
+    /// A backup replaces an older one.
     Backup,
-    /// A backup is put back.
+    /// A backup is restored.
     Restore,
     /// A certificate is renewed.
     Renew,
-    /// A client makes its account and keeps lines that no server took yet.
+    /// A client creates its account and journals messages that no server has accepted yet.
     Outbox,
 }
 
 impl Scene {
-    /// All of them.
+    /// All scenarios.
     pub const ALL: [Self; 7] = [
         Self::Talk,
         Self::Tables,
@@ -47,7 +47,7 @@ impl Scene {
         Self::Outbox,
     ];
 
-    /// As it is named on the command line.
+    /// Its name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Talk => "talk",
@@ -61,25 +61,25 @@ impl Scene {
     }
 }
 
-/// Texts that were said, with the moment from which on each must be there.
+/// The texts that were sent, each with the time from which it must survive.
 pub type Lines = BTreeMap<String, Option<f64>>;
 
-/// What was recorded.
+/// A recorded scenario.
 #[derive(Debug)]
 pub struct Recording {
-    /// Where.
+    /// Where it was recorded.
     pub place: Place,
-    /// The disk before.
+    /// The disk before the recording.
     pub before: Disk,
     /// What was done to it.
     pub steps: Vec<Step>,
-    /// Every line that was ever said.
+    /// Every message that was sent.
     pub lines: Lines,
-    /// When the recorded command said that it was done.
+    /// When the recorded command reported completion.
     pub done: Option<f64>,
 }
 
-/// The unix time in seconds, as `strace` tells it.
+/// The Unix time in seconds, as `strace` reports it.
 fn now() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64())
 }
@@ -88,7 +88,7 @@ fn failed(error: impl std::fmt::Display) -> String {
     error.to_string()
 }
 
-/// Texts to say, each its own: most short, some of several pages.
+/// Generates distinct texts. Most are short and some span several disk pages.
 fn texts(rng: &mut Rng, prefix: &str, count: u64, longest: u64) -> Vec<String> {
     let text = |nth: u64| {
         let length = match rng.below(4) {
@@ -103,7 +103,7 @@ fn texts(rng: &mut Rng, prefix: &str, count: u64, longest: u64) -> Vec<String> {
     (0..count).map(text).collect()
 }
 
-/// Says lines into a room; tells when each was acknowledged.
+/// Sends messages to a room and returns when each was acknowledged.
 fn say(
     place: &Place,
     state: &Path,
@@ -141,15 +141,15 @@ fn say(
     Ok(said)
 }
 
-/// Lines that were there before anything was recorded.
+/// Marks messages as durable from before the recording.
 fn settled(said: Lines) -> Lines {
     said.into_keys().map(|text| (text, Some(0.0))).collect()
 }
 
-/// Records a scene in a new folder.
+/// Records a scenario in a new folder.
 ///
 /// # Errors
-/// Something of it cannot be done here.
+/// A step cannot be performed here.
 pub fn record(scene: Scene, folder: &Path, port: u16, seed: u64) -> Result<Recording, String> {
     let place = Place::make(&folder.join("place"), port)?;
     let recorder = Recorder {
@@ -177,7 +177,7 @@ struct Recorder {
 }
 
 impl Recorder {
-    /// A server that was talked to and stopped; what was said.
+    /// Starts the server, sends messages, stops it and returns the messages.
     fn used(&mut self, prefix: &str) -> Result<Lines, String> {
         let mut server = self.place.start(None)?;
         let texts = texts(&mut self.rng, prefix, 60, 9000);
@@ -194,7 +194,7 @@ impl Recorder {
         trace::read(&fs::read(&self.log).map_err(failed)?, &self.place.root)
     }
 
-    /// Records a server at which something is done.
+    /// Records a server while `talk` runs.
     fn serve(
         &mut self,
         end: Signal,
@@ -219,7 +219,7 @@ impl Recorder {
             [("a", Signal::SIGTERM), ("b", Signal::SIGKILL), ("c", Signal::SIGKILL)]
         {
             let (steps, said) = self.serve(end, |this| {
-                // Now one line, now many at once: commits of all sizes.
+                // Vary the burst size, to get commits of all sizes.
                 let mut said = BTreeMap::new();
                 for burst in 0..16 {
                     let prefix = format!("{prefix}{burst}.");
@@ -239,7 +239,7 @@ impl Recorder {
         let before = self.begin()?;
         let (steps, said) = self.serve(Signal::SIGKILL, |this| {
             let mut said = BTreeMap::new();
-            // Journals are turned over after 64 MB. What fills them is not read again after each cut.
+            // Journals rotate after 64 MB. The filler is not checked after each cut.
             for nth in 0..12 {
                 let fill: Vec<String> =
                     (0..450).map(|line| format!("{nth}.{line} {}", "x".repeat(16_000))).collect();
@@ -310,7 +310,7 @@ impl Recorder {
     }
 
     fn outbox(self) -> Result<Recording, String> {
-        // With a server the client makes its account, and says the first lines.
+        // First create an account and send a message while the server runs.
         let mut server = self.place.start(None)?;
         succeed(self.place.chat("somebody", &self.state).args(["send", "lobby", "before"]))?;
         server.stop()?;
@@ -361,11 +361,11 @@ fn restore_command(place: &Place) -> Command {
     command
 }
 
-/// Brings a folder that was left by a cut back to work, as its people would; gives what is in the
-/// lobby then, and how long the server took to start.
+/// Recovers a folder left by a power cut, as its operator would. Returns the lobby's messages and
+/// how long the server took to start.
 ///
 /// # Errors
-/// It does not work any more.
+/// It cannot be recovered.
 pub fn revive(
     scene: Scene,
     place: &Place,
@@ -373,14 +373,14 @@ pub fn revive(
 ) -> Result<(Vec<String>, Duration), String> {
     match scene {
         Scene::Talk | Scene::Tables | Scene::Mend | Scene::Renew | Scene::Outbox => {}
-        // The disk of the server is lost, too: only the backup is left.
+        // Discard the server's disk too, so that only the backup is left.
         Scene::Backup => {
             fs::remove_dir_all(place.server().data()).map_err(failed)?;
             succeed(&mut restore_command(place))?;
         }
         Scene::Restore if reported => {}
         Scene::Restore => {
-            // It says so if all was there already.
+            // The command reports an error if the restore had already completed.
             if let Err(why) = succeed(&mut restore_command(place))
                 && !why.contains("is not empty (db)")
             {

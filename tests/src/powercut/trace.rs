@@ -1,10 +1,10 @@
-//! What a program does to its files, as `strace` writes it down.
+//! Parses a program's file operations from `strace` output.
 //!
-//! Only what changes a disk is read, in the order in which it was done. A call that writes in a way
-//! that is not known here ends the recording: a disk rebuilt without it would prove nothing.
+//! Only operations that change the disk are read, in the order in which they happened. An unknown
+//! writing call ends the recording, because a disk rebuilt without it would prove nothing.
 //!
-//! A process that is killed leaves calls that never come back. Nothing is promised of them, and each
-//! may have been done, in part or not at all. The folder shows it, once the process is gone.
+//! A killed process leaves calls that never return. Each may have taken effect fully, partly or not
+//! at all, which the folder shows once the process is gone.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,58 +12,60 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The calls that are recorded; the last row are those that are refused.
+/// The system calls that are traced. Those in the last row are rejected.
 const CALLS: &str = "openat,open,creat,close,lseek,write,pwrite64,fsync,fdatasync,ftruncate,\
     truncate,rename,renameat,renameat2,unlink,unlinkat,mkdir,mkdirat,rmdir,link,linkat,\
     writev,pwritev,pwritev2,fallocate,copy_file_range,sendfile,sync_file_range,symlink,symlinkat";
-/// Longest piece written at once.
+/// The longest single write that is recorded.
 const BYTES_MAX: &str = "67108864";
-/// How the line of a call ends that did not come back yet, or never did as its process was killed.
+/// The line endings of calls that have not returned yet, or never did because the process was
+/// killed.
 const OPEN: [&str; 4] = [" <unfinished ...>", " <detached ...>", "= ?", "= ? <unavailable>"];
 
-/// One thing done to the disk.
+/// One operation on the file system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Deed {
-    /// A file is there from now on, old or new.
+    /// A file is opened and created if necessary.
     Open {
-        /// Which.
+        /// The file.
         path: PathBuf,
-        /// Whether what was in it is gone.
+        /// Whether it is truncated.
         empty: bool,
     },
-    /// Bytes.
+    /// Bytes are written.
     Write {
-        /// Where to.
+        /// The file.
         path: PathBuf,
-        /// From which byte on; `None`: at the end.
+        /// The offset, or `None` to append.
         at: Option<u64>,
-        /// Which.
+        /// The data.
         bytes: Vec<u8>,
     },
-    /// Another length.
+    /// A file's length is changed.
     Resize(PathBuf, u64),
-    /// A file or a folder is on the disk when this is done.
+    /// A file or a folder is synced.
     Sync(PathBuf),
-    /// Another name.
+    /// A file or a folder is renamed.
     Rename(PathBuf, PathBuf),
-    /// A second name.
+    /// A hard link is created.
     Link(PathBuf, PathBuf),
-    /// A file or an empty folder is gone.
+    /// A file or an empty folder is removed.
     Remove(PathBuf),
-    /// A new folder.
+    /// A folder is created.
     Folder(PathBuf),
 }
 
-/// What was done, and when it was begun: unix time in seconds.
+/// An operation and its start time.
 #[derive(Clone, Debug)]
 pub struct Step {
-    /// Before this moment it was not done.
+    /// When it started, as Unix time in seconds.
     pub begun: f64,
-    /// What.
+    /// The operation.
     pub deed: Deed,
 }
 
-/// Runs a command and writes down there what it does to files. Its paths must be absolute.
+/// An `strace` command that records file operations in `log`. The traced program must use absolute
+/// paths.
 pub fn strace(log: &Path) -> Command {
     let mut strace = Command::new("strace");
     strace.args(["-f", "--seccomp-bpf", "-qqq", "-ttt", "-y", "-xx", "-e", "signal=none"]);
@@ -71,10 +73,10 @@ pub fn strace(log: &Path) -> Command {
     strace
 }
 
-/// Reads what was written down of the files below `root`, which are as the process left them.
+/// Parses the recorded operations on files below `root`, which must be as the process left them.
 ///
 /// # Errors
-/// A line says what is not understood here.
+/// A line is not understood.
 pub fn read(log: &[u8], root: &Path) -> Result<Vec<Step>, String> {
     let mut reader = Reader { root, files: BTreeMap::new(), begun: BTreeMap::new() };
     let mut steps = Vec::new();
@@ -96,9 +98,9 @@ fn explained(why: &str, line: &str) -> String {
 
 struct Reader<'a> {
     root: &'a Path,
-    /// Open files of the process: how far each was read or written; `None`: always at the end.
+    /// The offset of each open file, or `None` in append mode.
     files: BTreeMap<u32, Option<u64>>,
-    /// Calls without an end, by thread. Those that are left in the end never came back.
+    /// Unfinished calls by thread. Those left at the end never returned.
     begun: BTreeMap<String, (f64, String)>,
 }
 
@@ -141,20 +143,20 @@ impl Reader<'_> {
         Ok(deed.map(|deed| Step { begun, deed }))
     }
 
-    /// What a call did that never came back.
+    /// The effect of a call that never returned.
     fn cut_off(&mut self, begun: f64, call: &str) -> Result<Option<Step>, String> {
         let (name, arguments) = parts(call)?;
-        // The process was gone before its memory could be read: then the call was not even begun.
+        // The process died before its memory could be read, so the call never started.
         if arguments.iter().any(|argument| argument.starts_with("0x")) {
             return Ok(None);
         }
-        // Of a write this is the number of its bytes; of other calls the result does not matter.
+        // For a write this is its byte count. The result of other calls does not matter.
         let whole = arguments.get(2).and_then(|bytes| bytes.parse().ok()).unwrap_or(0);
         let deed = self.deed(name, &arguments, whole)?.and_then(|deed| self.seen(deed));
         Ok(deed.map(|deed| Step { begun, deed }))
     }
 
-    /// As much of a deed as the folder shows.
+    /// The part of an operation that is visible in the folder.
     fn seen(&self, mut deed: Deed) -> Option<Deed> {
         let length = |path: &Path| fs::metadata(self.root.join(path)).ok().map(|file| file.len());
         let is_seen = match &mut deed {
@@ -239,9 +241,9 @@ impl Reader<'_> {
             "unlinkat" => self.below(argument(0)?, argument(1)?)?.map(Deed::Remove),
             "mkdir" => self.path(argument(0)?)?.map(Deed::Folder),
             "mkdirat" => self.below(argument(0)?, argument(1)?)?.map(Deed::Folder),
-            // Nothing is promised by it.
+            // It guarantees nothing.
             "sync_file_range" => None,
-            // To what is no file of ours (a socket, say) anything may be written.
+            // Any call is allowed on other descriptors, such as sockets.
             _ => match self.open(argument(0)?)? {
                 Some(_) => return Err(format!("{name} is not known to the power-cut explorer")),
                 None => None,
@@ -253,7 +255,7 @@ impl Reader<'_> {
     /// The file of `3</path>`, if it is one of ours.
     fn open(&self, file: &str) -> Result<Option<PathBuf>, String> {
         let Some((_, path)) = file.split_once('<') else { return Ok(None) };
-        // `3</path>(deleted)`: no disk keeps what is written there.
+        // `3</path>(deleted)`: writes to a deleted file do not survive.
         let Some(path) = path.strip_suffix('>') else { return Ok(None) };
         Ok(self.ours(text(path)?, Path::new("/")))
     }
@@ -269,8 +271,8 @@ impl Reader<'_> {
         Ok(self.ours(text(name)?, Path::new(&folder)))
     }
 
-    /// Where a path is within the recorded folder; nothing elsewhere, nor of what is deleted already,
-    /// nor of sockets, which no disk keeps.
+    /// A path relative to the recorded folder. `None` for paths elsewhere, deleted files and
+    /// sockets.
     fn ours(&self, path: Vec<u8>, folder: &Path) -> Option<PathBuf> {
         let path = String::from_utf8(path).ok().filter(|path| !path.ends_with(" (deleted)"))?;
         if path.contains(".sock") {
@@ -286,7 +288,7 @@ fn parts(call: &str) -> Result<(&str, Vec<&str>), String> {
     Ok((name, arguments.trim_end().trim_end_matches(')').split(", ").collect()))
 }
 
-/// How many of the bytes stand in a file that were written to this place, or to its end.
+/// How many of the bytes written at this offset, or appended, are in the file.
 fn arrived(file: &[u8], at: Option<u64>, bytes: &[u8]) -> usize {
     let Some(at) = at else {
         return (1..=bytes.len()).rev().find(|count| file.ends_with(&bytes[..*count])).unwrap_or(0);
@@ -309,7 +311,7 @@ fn number(file: &str) -> Result<u32, String> {
     digits.parse().map_err(|_| "no file".into())
 }
 
-/// What `\x41\x42` stands for, with quotes around it or not.
+/// Decodes `\x41\x42`, with or without surrounding quotes.
 fn text(hex: &str) -> Result<Vec<u8>, String> {
     let hex = hex.trim_matches('"').as_bytes();
     let digit = |byte: u8| char::from(byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok());

@@ -1,23 +1,23 @@
-//! How often each rule had something to judge, over the rounds of a run.
+//! Counts how often each rule was exercised over the rounds of a run.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use chatty_simulations::history::Rule;
 
-/// Cases in which a rule would have been broken if something were otherwise.
+/// For each rule, the number of cases in which it could have been violated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cases(BTreeMap<Rule, u64>);
 
 impl Cases {
-    /// Those of another round.
+    /// Adds the counts of another round.
     pub fn add(&mut self, judged: &BTreeMap<Rule, u64>) {
         for (rule, count) in judged {
             *self.0.entry(*rule).or_default() += count;
         }
     }
 
-    /// Rules that never had any: nothing is proven of them.
+    /// The rules that were never exercised, about which nothing is proven.
     pub fn idle(&self) -> Vec<Rule> {
         let idle = |rule: &Rule| self.0.get(rule).copied().unwrap_or_default() == 0;
         Rule::ALL.into_iter().filter(idle).collect()
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cases_are_added_up_and_rules_without_any_are_named() {
+    fn counts_add_up_and_unexercised_rules_are_listed() {
         let mut cases = Cases::default();
         assert_eq!(cases.idle().len(), Rule::ALL.len());
         cases.add(&[(Rule::Lost, 3), (Rule::Missed, 1)].into());

@@ -1,12 +1,12 @@
-//! The clock of one process alone, moved with libfaketime.
+//! Shifts the clock of a single process with libfaketime.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use crate::system::at;
 
-/// A clock that can be moved while the processes that use it run. Time that only passes (timers, waits) stays right, as
-/// on a machine whose clock somebody sets.
+/// A wall clock that can be shifted while its processes run. The monotonic clock is unaffected, as
+/// on a host whose clock is set.
 #[derive(Debug)]
 pub struct Clock {
     file: PathBuf,
@@ -14,27 +14,27 @@ pub struct Clock {
 }
 
 impl Clock {
-    /// A clock that is off by this many seconds.
+    /// Creates a clock with this offset in seconds.
     ///
     /// # Errors
-    /// That libfaketime is not there, or what the system says.
+    /// libfaketime is missing, or an I/O error occurred.
     pub fn new(file: PathBuf, seconds: i64) -> Result<Self, String> {
         let clock = Self { file, library: library()? };
         clock.is_off_by(seconds)?;
         Ok(clock)
     }
 
-    /// Moves it by this many seconds from the right time.
+    /// Sets the offset from the real time, in seconds.
     ///
     /// # Errors
-    /// What the system says.
+    /// An I/O error occurred.
     pub fn is_off_by(&self, seconds: i64) -> Result<(), String> {
         let new = self.file.with_extension("new");
         fs::write(&new, format!("{seconds:+}\n")).map_err(at(&new))?;
         fs::rename(&new, &self.file).map_err(at(&self.file))
     }
 
-    /// What a process needs in its environment to live by it.
+    /// The environment variables that make a process use this clock.
     pub fn rules(&self) -> [(&'static str, String); 4] {
         [
             ("LD_PRELOAD", self.library.display().to_string()),

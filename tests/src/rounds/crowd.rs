@@ -1,6 +1,6 @@
-//! All clients of a round: on each server one that talks, one that only listens, and one in the
-//! square, where one more puts others out; in a varied crowd also one that comes and goes, and long
-//! messages among the short ones.
+//! All clients of a round. Each server gets a sender, a listener and an actor in the activity room,
+//! where one more actor kicks the others. A varied mix adds a client that keeps reconnecting, and
+//! some long messages.
 
 use std::future::Future;
 use std::path::Path;
@@ -22,16 +22,17 @@ use super::square::{Book, Comer, Part, Regular};
 use super::timeline::Timeline;
 use crate::wait::until;
 
-/// How long to wait for what is on its way after the talk: a client may have to find a server, and the servers each
-/// other.
+/// How long to wait for in-flight work after sending stops. A client may have to find a server, and
+/// the servers each other.
 const SETTLE_MAX: Duration = Duration::from_secs(45);
-/// Lines that are on every disk reach the clients within this.
+/// Messages that are on every disk must reach the clients within this time.
 const SHOWN_MAX: Duration = Duration::from_secs(15);
-/// How many turns it takes until somebody was put out, a topic set, and everybody has said and written something.
+/// How many turns it takes until a user was kicked, a topic was set, and every actor has sent room
+/// and direct messages.
 const TURNS: usize = 6;
-/// By how much a long message is longer.
+/// How many extra bytes a long message has.
 const PADDING: usize = 3000;
-/// How long those who come and go stay away.
+/// How long reconnecting clients stay away.
 const AWAY: Duration = Duration::from_millis(300);
 
 /// The clients of a round.
@@ -39,27 +40,28 @@ pub struct Crowd {
     recorder: Arc<Recorder>,
     phase: watch::Sender<Phase>,
     running: Vec<JoinHandle<()>>,
-    /// How many of those that come and go are there, or are about something in the square.
+    /// How many reconnecting clients are connected, plus how many actors have an action in
+    /// progress.
     busy: Arc<AtomicUsize>,
     book: Arc<Book>,
-    /// How often each of those in the square did something.
+    /// How many turns each actor has taken.
     turns: Vec<Arc<AtomicUsize>>,
 }
 
-/// What a crowd is made of.
+/// The kinds of clients in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mix {
-    /// Some talk, some listen.
+    /// Senders and listeners.
     Plain,
-    /// Some come and go besides, and some messages are long.
+    /// Also reconnecting clients and some long messages.
     Varied,
 }
 
-/// How the names of those begin that stay where they are, talking and listening: nothing that they do
-/// themselves keeps them from hearing what is said.
+/// The name prefixes of the senders and listeners that stay connected. Nothing that they do can
+/// make them miss a message.
 pub const THROUGHOUT: [&str; 2] = ["talker-", "listener-"];
 
-/// What a client will be, and the network it is on.
+/// The specification of a client, and the network that it runs on.
 pub struct Guest<'a> {
     place: &'a Place,
     who: Who,
@@ -72,7 +74,7 @@ enum Stays {
     ForAWord,
 }
 
-/// Who comes to one server.
+/// The clients for one server.
 pub fn guests_of<'a>(
     place: &'a Place,
     server: &str,
@@ -100,7 +102,7 @@ pub fn guests_of<'a>(
     guests
 }
 
-/// Comes and goes while the others talk; counted while inside.
+/// Repeatedly connects, sends and disconnects. It is counted in `busy` while connected.
 async fn come_and_go(
     cluster: Cluster,
     who: Who,
@@ -118,11 +120,11 @@ async fn come_and_go(
                 }
             }
             Phase::Talking => {
-                // Counted before the phase is read: if all were told to be quiet and the count is then zero, nobody
-                // says anything more.
+                // Count before reading the phase, so that a zero count in the quiet phase means
+                // that nothing more is sent.
                 busy.fetch_add(1, Ordering::SeqCst);
                 if *phases.borrow() == Phase::Talking {
-                    // Who finds no server in time tries again, as people do.
+                    // A client that finds no server in time tries again, as users do.
                     let came = Talker::start(&cluster, who.clone(), recorder.clone()).await;
                     if let Ok(talker) = came {
                         talker.visit().await;
@@ -135,7 +137,7 @@ async fn come_and_go(
     }
 }
 
-/// Who comes to the square from one server; where the founder is, he comes first.
+/// The activity-room actors for one server. The founder, if any, comes first.
 pub fn comers_of(
     server: &str,
     square: &str,
@@ -145,7 +147,8 @@ pub fn comers_of(
 ) -> Vec<Comer> {
     let comer = |part: Part| {
         let what = if part == Part::Founder { "founder" } else { "regular" };
-        // Of each square: who wrote to whom in an earlier one is none of this one's business.
+        // Use separate accounts for each room, so that direct messages of earlier rounds do not
+        // interfere.
         let name = format!("{what}-{server}-{square}");
         let identity = accounts.join(format!("{name}.id"));
         let (server, square, rooms) = (server.into(), square.into(), rooms.into());
@@ -155,10 +158,10 @@ pub fn comers_of(
     founder.into_iter().chain([comer(Part::Regular)]).collect()
 }
 
-/// Somebody who is to come: whether he has, and all that he does.
+/// A client being started: its connection result and its task.
 type Coming = (oneshot::Receiver<Result<(), String>>, JoinHandle<()>);
 
-/// Runs somebody once he is there, which is waited for.
+/// Spawns a client that reports when it has connected and then keeps running.
 fn come<T: Send + 'static, F: Future<Output = ()> + Send>(
     place: &Place,
     comes: impl Future<Output = Result<T, String>> + Send + 'static,
@@ -168,7 +171,7 @@ fn come<T: Send + 'static, F: Future<Output = ()> + Send>(
     let task = place.spawn(async move {
         match comes.await {
             Ok(there) => {
-                // An error means that nobody waits any more: then the phases end too.
+                // An error means that nobody is waiting any more, in which case the phases end too.
                 let _ = arrived.send(Ok(()));
                 stays(there).await;
             }
@@ -179,10 +182,10 @@ fn come<T: Send + 'static, F: Future<Output = ()> + Send>(
 }
 
 impl Crowd {
-    /// All come in; nobody has said anything when the last one has its rooms open.
+    /// Connects all clients. None sends anything before the last has its rooms open.
     ///
     /// # Errors
-    /// Who could not, and why.
+    /// Which client failed, and why.
     pub fn gather(
         cluster: &Cluster,
         recorder: Arc<Recorder>,
@@ -193,7 +196,7 @@ impl Crowd {
         let (busy, book) = (Arc::new(AtomicUsize::new(0)), Arc::new(Book::default()));
         let mut crowd =
             Self { recorder, phase, running: Vec::new(), busy, book, turns: Vec::new() };
-        // One after the other: the first one makes the square.
+        // Connect them in order, because the first one creates the room.
         for (place, comer) in comers {
             let (book, busy, phases) = (crowd.book.clone(), crowd.busy.clone(), phases.clone());
             let (cluster, recorder) = (cluster.clone(), crowd.recorder.clone());
@@ -229,7 +232,7 @@ impl Crowd {
         Ok(())
     }
 
-    /// The history learns who writes to whom; both are shown all of it from the beginning.
+    /// Records the direct conversations in the history. Both parties see each from its start.
     fn introduce(&self) {
         for [one, next] in self.book.pairs() {
             let room = RoomId::direct(one.account, next.account);
@@ -242,7 +245,7 @@ impl Crowd {
         }
     }
 
-    /// The conversations, each to be read by one of its two.
+    /// The direct conversations, each to be read by one of its parties.
     pub fn conversations(&self) -> Vec<Timeline> {
         let of_pair = |[one, next]: [super::square::Entry; 2]| Timeline {
             name: format!("{} and {}", one.nick, next.nick),
@@ -253,16 +256,16 @@ impl Crowd {
         self.book.pairs().into_iter().map(of_pair).collect()
     }
 
-    /// All do that from now on.
+    /// Switches all clients to a phase.
     pub fn now(&self, phase: Phase) {
-        // An error means that all have ended, which the history tells.
+        // An error means that all clients have ended, which the history shows.
         let _ = self.phase.send(phase);
     }
 
-    /// Waits until everybody in the square has done something of each kind that there is.
+    /// Waits until every actor has performed each kind of action.
     ///
     /// # Errors
-    /// That somebody has not, after a long time.
+    /// One has not after a long time.
     pub fn wait_turns(&self) -> Result<(), String> {
         until("everybody in the square has had some turns", SETTLE_MAX, || {
             let least = self.turns.iter().map(|turns| turns.load(Ordering::SeqCst)).min();
@@ -273,10 +276,11 @@ impl Crowd {
         })
     }
 
-    /// Waits until who comes and goes has gone, nobody is about anything, and every message is replicated.
+    /// Waits until the reconnecting clients are gone, no action is in progress and every message is
+    /// replicated.
     ///
     /// # Errors
-    /// How many are not, after a long time.
+    /// What is still pending after a long time.
     pub fn settle(&self) -> Result<(), String> {
         let busy = || match self.busy.load(Ordering::SeqCst) {
             0 => Ok(()),
@@ -289,8 +293,8 @@ impl Crowd {
         })
     }
 
-    /// Waits until everybody has been shown all of these timelines. Who has not is for the history's
-    /// checker to judge.
+    /// Waits until every client has received these timelines. Omissions are left to the history
+    /// checker.
     pub fn wait_shown(&self, timelines: &[(Timeline, Vec<Shown>)]) {
         let not_shown = || {
             let of = |(timeline, lines): &(Timeline, Vec<Shown>)| {
@@ -298,17 +302,17 @@ impl Crowd {
             };
             timelines.iter().map(of).sum::<usize>()
         };
-        // The checker says who was not shown what.
+        // The checker reports who missed what.
         let _ = until("all lines are shown", SHOWN_MAX, || match not_shown() {
             0 => Ok(()),
             left => Err(left.to_string()),
         });
     }
 
-    /// All say goodbye.
+    /// Disconnects all clients.
     ///
     /// # Errors
-    /// That one of them panicked.
+    /// One of them panicked.
     pub fn end(self, place: &Place) -> Result<(), String> {
         self.now(Phase::Over);
         self.running.into_iter().try_for_each(|task| place.wait(task))

@@ -1,6 +1,6 @@
-//! The faults that a round may have: one list. Each says which others it goes with, draws its
-//! victims and measures, and becomes a [`Strike`]: how it is made, how it shows, how it ends, and
-//! what proves that it happened.
+//! The list of faults that a round can inject. Each declares which others it is compatible with,
+//! picks its victims and parameters at random, and becomes a [`FaultInjection`], which injects it,
+//! waits for its effect, heals it and proves that it happened.
 
 use std::time::Duration;
 
@@ -12,53 +12,53 @@ use super::recorder::Recorder;
 use super::stage::Stage;
 use super::table::Row;
 
-/// What may be done to the servers.
+/// A fault that can be injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
     /// A server is killed and started again.
     Kill,
     /// All servers are killed at once and started again.
     KillAll,
-    /// A server's process stands still for a while.
+    /// A server's process is paused for a while.
     Stop,
-    /// All servers are drained and started, one after the other.
+    /// All servers are drained and restarted, one after another.
     RollingRestart,
-    /// Two servers do not hear each other.
+    /// Two servers cannot reach each other.
     CutPair,
-    /// A server does not hear another, which hears it.
+    /// A server cannot receive from another, but can send to it.
     CutOneWay,
-    /// A minority of the servers, with their clients, and the rest do not hear each other.
+    /// A minority of the servers and their clients are partitioned from the rest.
     Isolate,
-    /// Packets get lost between some servers, and between a server and clients.
+    /// Packets are lost between some servers, and between a server and its clients.
     Loss,
-    /// A server's cable is narrow.
+    /// A server's bandwidth is limited.
     Narrow,
-    /// A server is far from all others, or from another one.
+    /// A server has high latency to one or all of the others.
     Far,
-    /// Packets overtake each other, and some come twice.
+    /// Packets are reordered and some are duplicated.
     Reorder,
-    /// A server's data is deleted; it comes back as a new one.
+    /// A server's data is deleted, and it returns as a new server.
     Wipe,
     /// A copy of a server's data folder is started beside the original.
     Copy,
-    /// A server's data folder is put back as it was; then it is wiped.
+    /// A server's data folder is rolled back to an older state, and later wiped.
     Rollback,
     /// A server's disk is full.
     FullDisk,
     /// A server's clock is wrong.
     Clock,
-    /// The power fails everywhere at once: what no fsync brought to a disk is gone.
+    /// The power fails everywhere at once, and unsynced data is lost.
     Power,
     /// A server's disk fails while it runs.
     DeadDisk,
 }
 
-/// What a fault takes away, for which goes with which.
+/// What a fault affects, which determines its compatibility with others.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Takes {
-    /// Packets, now and then, or their time.
+    /// The delivery or timing of packets.
     Packets,
-    /// Ways between servers.
+    /// Links between servers.
     Ways,
     /// A process.
     Process,
@@ -66,14 +66,14 @@ enum Takes {
     Processes,
     /// A disk.
     Disk,
-    /// Room on a disk.
+    /// Free space on a disk.
     Room,
-    /// Nothing that all others being there would not make good.
+    /// Nothing, as long as all other servers are available.
     NothingAmongAll,
 }
 
 impl Fault {
-    /// All of them.
+    /// All faults.
     pub const ALL: [Self; 18] = [
         Self::Kill,
         Self::KillAll,
@@ -127,25 +127,27 @@ impl Fault {
             Self::Loss | Self::Narrow | Self::Far | Self::Reorder => Takes::Packets,
             Self::Wipe | Self::Rollback => Takes::Disk,
             Self::FullDisk => Takes::Room,
-            // A wrong clock and a copy are told by the others, a drain waits for them, and disks of
-            // their own are given to one server after the other.
+            // Other servers must detect a wrong clock or a copy, a drain waits for them, and
+            // dedicated disks are given to one server after another.
             Self::RollingRestart | Self::Copy | Self::Clock | Self::Power | Self::DeadDisk => {
                 Takes::NothingAmongAll
             }
         }
     }
 
-    /// Whether chatty's promises hold under both at once, so that both show: one disk is lost at a
-    /// time (`docs/guarantees.md`), and what the others are to find out needs others.
+    /// Whether chatty's guarantees hold under both faults at once, and both have a visible effect.
+    /// Only one disk is lost at a time (`docs/guarantees.md`), and faults that peers must detect
+    /// need those peers.
     pub fn goes_with(self, other: Self) -> bool {
         if self == other {
             return false;
         }
         let (first, second) = (self.min(other), self.max(other));
         match (first.takes(), second.takes()) {
-            // A narrow cable may carry less than is said: a drain, which waits for every disk, does not
-            // end, and who cannot hear the original takes its copy for the original started again. Where
-            // nothing comes, nothing is written, and no disk is seen to fail. There is one relay.
+            // A limited link may carry less than is sent. A drain, which waits for every disk, then
+            // never ends, and a server that cannot hear the original mistakes its copy for a
+            // restart. A server that receives nothing writes nothing, so no disk failure shows.
+            // There is only one relay.
             _ if matches!(
                 (first, second),
                 (Self::RollingRestart, Self::Narrow)
@@ -157,9 +159,9 @@ impl Fault {
             }
             (Takes::Packets, _) | (_, Takes::Packets) => true,
             (Takes::NothingAmongAll, _) | (_, Takes::NothingAmongAll) => false,
-            // Cut off or dead, nobody tells an old disk that it is old.
+            // If its peers are partitioned or dead, nobody detects a rolled-back disk.
             (Takes::Ways | Takes::Processes, Takes::Disk) => second != Self::Rollback,
-            // A server that was killed may find no room to start.
+            // A killed server may have no space to start.
             (Takes::Processes, Takes::Room) => false,
             (Takes::Process, Takes::Processes) | (Takes::Processes, Takes::Process) => false,
             (Takes::Disk, Takes::Disk) => false,
@@ -168,7 +170,8 @@ impl Fault {
         }
     }
 
-    /// In which order faults of one round are made: processes die under lossy links, not before.
+    /// The order in which a round injects its faults. Processes die after links have become lossy,
+    /// not before.
     pub fn rank(self) -> usize {
         match self.takes() {
             Takes::Packets => 0,
@@ -178,7 +181,7 @@ impl Fault {
         }
     }
 
-    /// Draws whom it strikes and how hard.
+    /// Picks the fault's victims and parameters at random.
     pub fn draw(self, dice: &mut Dice) -> Box<dyn Strike> {
         match self {
             Self::Kill => Box::new(processes::Kill::draw(dice)),
@@ -203,11 +206,11 @@ impl Fault {
     }
 }
 
-/// Draws victims and measures for the faults of one round.
+/// Picks victims and parameters for the faults of one round.
 #[derive(Debug)]
 pub struct Dice {
     rng: Rng,
-    /// Servers that no fault of the round has to itself yet, in a drawn order.
+    /// The servers that no fault of the round has claimed yet, in random order.
     victims: Vec<Server>,
     servers: usize,
     longest: Duration,
@@ -226,19 +229,19 @@ impl Dice {
         self.servers
     }
 
-    /// A server that no other fault of the round has drawn for itself, while there is one.
+    /// A server that no other fault of the round has claimed, as long as there is one.
     pub fn victim(&mut self) -> Server {
         self.victims.pop().unwrap_or_default()
     }
 
-    /// All servers in a drawn order.
+    /// All servers in random order.
     pub fn shuffled(&mut self) -> Vec<Server> {
         let mut order: Vec<_> = (0..self.servers).collect();
         shuffle(&mut order, &mut self.rng);
         order
     }
 
-    /// A number from the first up to and without the second.
+    /// A number in `from..to`.
     pub fn number(&mut self, from: u64, to: u64) -> u64 {
         from + self.rng.below(to.saturating_sub(from))
     }
@@ -248,86 +251,86 @@ impl Dice {
         self.rng.one_in(n)
     }
 
-    /// A time between these two, in milliseconds, but no longer than faults may last here.
+    /// A duration in this range of milliseconds, capped at the maximum fault duration.
     pub fn millis(&mut self, from: u64, to: u64) -> Duration {
         Duration::from_millis(self.number(from, to)).min(self.longest)
     }
 }
 
-/// Puts things in a drawn order.
+/// Shuffles a slice.
 pub fn shuffle<T>(all: &mut [T], rng: &mut Rng) {
     for n in (1..all.len()).rev() {
         all.swap(n, rng.below(n as u64 + 1) as usize);
     }
 }
 
-/// The round that a strike is part of.
+/// The round that a fault is injected into.
 pub struct Scene<'a> {
     /// The servers.
     pub stage: &'a mut Stage,
-    /// What the history is to know.
+    /// Records the history.
     pub recorder: &'a Recorder,
-    /// What was done and seen, with the time, for a person.
+    /// A timestamped, human-readable log of actions and observations.
     pub notes: Vec<String>,
 }
 
 impl Scene<'_> {
-    /// Writes down what was done or seen.
+    /// Logs an action or an observation.
     pub fn note(&mut self, what: impl std::fmt::Display) {
         let micros = self.recorder.now().as_micros();
         self.notes.push(format!("{}.{:03} s {what}", micros / 1_000_000, micros / 1000 % 1000));
     }
 }
 
-/// A fault with its victims and measures drawn. A round makes it, waits until it shows, lets it last,
-/// and ends it; an error of any step is a finding, as a broken promise is.
+/// A fault with its victims and parameters. A round injects it, waits for its effect, lets it last
+/// and heals it. An error in any step is a finding, just like a violated guarantee.
 pub trait Strike {
-    /// What it does to whom, in words.
+    /// Describes the fault and its victims.
     fn says(&self) -> String;
 
-    /// Makes it.
+    /// Injects the fault.
     ///
     /// # Errors
-    /// What did not go as it must.
+    /// What went wrong.
     fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String>;
 
-    /// Waits until it shows, and for what must follow from it while it lasts.
+    /// Waits until the fault and its required consequences are visible.
     ///
     /// # Errors
-    /// What does not show.
+    /// What did not appear.
     fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String>;
 
-    /// How long it lasts once it shows.
+    /// How long it lasts after it has taken effect.
     fn lasts(&self) -> Duration;
 
-    /// Ends it, and says what proves that it happened.
+    /// Heals the fault and returns the evidence that it happened.
     ///
     /// # Errors
-    /// What did not heal, or that nothing proves it.
+    /// What did not heal, or that there is no evidence.
     fn heal(&mut self, scene: &mut Scene<'_>) -> Result<String, String>;
 
-    /// Whether it can end only when the others are well.
+    /// Whether it can be healed only after the other faults.
     fn ends_last(&self) -> bool {
         false
     }
 
-    /// Whether it leaves a majority of the servers linked and writing, so that people are told
-    /// `replicated` while it lasts.
+    /// Whether a majority of the servers stays linked and writable, so that messages are
+    /// acknowledged as `replicated` meanwhile.
     fn leaves_majority(&self) -> bool {
         true
     }
 
-    /// Whether a client that loses its server can go to another one while it lasts.
+    /// Whether a client that loses its server can fail over meanwhile.
     fn leaves_another(&self) -> bool {
         true
     }
 
-    /// What clients were told that they must not have been told under this fault.
+    /// Returns what clients received that they must not have under this fault.
     fn judge(&self, _history: &History) -> Vec<String> {
         Vec::new()
     }
 
-    /// What stands in a table of rounds with only this fault.
+    /// The table cells for rounds with only this fault.
     fn cells(&self) -> Row {
         Row::new()
     }

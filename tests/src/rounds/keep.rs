@@ -1,4 +1,4 @@
-//! What stays of a round that broke a promise.
+//! Saves the artifacts of a round that violated a guarantee.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -8,13 +8,13 @@ use super::round::Lived;
 use crate::server::Server;
 use crate::system::at;
 
-/// Violations printed of one round; the folder has all.
+/// How many violations of one round are printed. The folder has all of them.
 const PRINTED_MAX: usize = 10;
 
-/// Says what a round broke, and keeps what was done in it, its history and the servers' logs.
+/// Prints a round's violations and saves its notes, its history and the servers' logs.
 ///
 /// # Errors
-/// What the system says.
+/// An I/O error occurred.
 pub(super) fn keep(folder: &Path, lived: &Lived, servers: &[Server]) -> Result<(), String> {
     fs::create_dir_all(folder).map_err(at(folder))?;
     let judged = &lived.judged;

@@ -1,10 +1,10 @@
-//! Machines without hardware: a network namespace for each server and for its clients, all on one
-//! bridge. What they do not hear of each other, and how narrow their cable is, can be changed while
-//! they run; every change counts what it did, so that it can be told from one that did nothing. Packets
-//! can be led by a machine of the relay, which changes when and in which order they come.
+//! A virtual network: one network namespace (a *host*) for each server and one for its clients, all
+//! on one bridge. Packet loss and bandwidth can be changed at run time, and every change counts its
+//! effect, so that an ineffective one is detected. Packets can also be routed through the relay
+//! host, which delays and reorders them.
 //!
-//! All of it is inside namespaces of the process (see `unshare` in the program), so that nothing
-//! stays behind, however it ends.
+//! Everything lives inside the process's own namespaces (see `unshare` in the program), so nothing
+//! is left behind however it ends.
 
 use std::net::Ipv4Addr;
 use std::process::{Command, Stdio};
@@ -12,45 +12,45 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use crate::system::{output, run, succeed};
 
-/// Where the watcher of the run is: on the bridge itself, out of reach of every fault.
+/// The address of the run's observer. It is on the bridge itself, so no fault affects it.
 const WATCHER: &str = "10.0.0.254";
-/// The machine for what a cluster does not know of.
+/// A spare host that is not part of the cluster.
 pub const SPARE: &str = "spare";
-/// The machine of the relay (see `relay`), which takes packets of every address.
+/// The relay's host (see `relay`), which accepts packets for every address.
 pub const RELAY: &str = "relay";
 const RELAY_ADDRESS: &str = "10.0.0.80";
 /// The UDP port of every server.
 pub const PORT: u16 = 7400;
 
-/// The machine of a server, which is called like it.
+/// A server's host, which has the server's name.
 pub fn server_machine(server: usize) -> String {
     format!("s{}", server + 1)
 }
 
-/// The machine of the clients that begin at that server.
+/// The host of the clients that start at this server.
 pub fn client_machine(server: usize) -> String {
     format!("c{}", server + 1)
 }
 
-/// The address of a server's machine.
+/// The address of a server's host.
 pub fn server_address(server: usize) -> String {
     format!("10.0.0.{}", server + 1)
 }
 
-/// The address of the machine of its clients.
+/// The address of its clients' host.
 pub fn client_address(server: usize) -> String {
     format!("10.0.0.{}", server + 101)
 }
 
-/// The address of the spare machine.
+/// The address of the spare host.
 pub fn spare_address() -> String {
     "10.0.0.90".into()
 }
 
-/// Makes the machines for this many servers, their clients, and a spare one.
+/// Creates the hosts for this many servers and their clients, and a spare one.
 ///
 /// # Errors
-/// What the system says.
+/// A system command failed.
 pub fn lay(servers: usize) -> Result<(), String> {
     run("mkdir -p /run/netns")?;
     run("mount -t tmpfs none /run/netns")?;
@@ -66,8 +66,8 @@ pub fn lay(servers: usize) -> Result<(), String> {
     lay_relay()
 }
 
-/// What the bridge brings to the relay's machine is for itself, to whatever address it goes; but it
-/// answers only for its own when it is asked which address is where (ARP).
+/// The relay host treats every packet that it receives as local, but answers ARP only for its own
+/// address.
 fn lay_relay() -> Result<(), String> {
     plug(RELAY, RELAY_ADDRESS)?;
     let ignore = "echo 1 > /proc/sys/net/ipv4/conf/eth0/arp_ignore";
@@ -76,7 +76,7 @@ fn lay_relay() -> Result<(), String> {
     run(&format!("ip -n {RELAY} route add local 10.0.0.0/24 dev lo table 100"))
 }
 
-/// A machine on the bridge.
+/// Adds a host to the bridge.
 fn plug(name: &str, address: &str) -> Result<(), String> {
     run(&format!("ip netns add {name}"))?;
     run(&format!("ip link add to-{name} type veth peer name eth0 netns {name}"))?;
@@ -86,35 +86,36 @@ fn plug(name: &str, address: &str) -> Result<(), String> {
     run(&format!("ip -n {name} link set lo up"))
 }
 
-/// A program on one of the machines.
+/// A command that runs on one of the hosts.
 pub fn on(machine: &str, program: &str) -> Command {
     let mut command = Command::new("ip");
     command.args(["netns", "exec", machine, program]);
     command
 }
 
-/// How much gets lost.
+/// The share of packets to drop.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Share {
     /// Every packet.
     All,
-    /// This many of a hundred, drawn by the kernel.
+    /// This percentage, chosen at random by the kernel.
     Percent(u64),
 }
 
-/// A machine that does not hear packets of some senders; nobody is told. Dropped, it hears again.
+/// A firewall rule that makes a host silently drop packets from some senders. Dropping this value
+/// removes the rule.
 #[derive(Debug)]
 pub struct Deaf {
     machine: String,
-    /// Its rules, apart from those of other faults.
+    /// Its own chain, separate from those of other faults.
     chain: String,
 }
 
 impl Deaf {
-    /// From now on that share of the packets of these addresses is dropped when it arrives.
+    /// Starts dropping this share of the incoming packets from these addresses.
     ///
     /// # Errors
-    /// What `iptables` said.
+    /// `iptables` failed.
     pub fn begin(machine: &str, senders: &[String], share: Share) -> Result<Self, String> {
         static NEXT: AtomicU32 = AtomicU32::new(1);
         let chain = format!("fault-{}", NEXT.fetch_add(1, Ordering::Relaxed));
@@ -130,7 +131,7 @@ impl Deaf {
         Ok(Self { machine: machine.into(), chain })
     }
 
-    /// Which machine.
+    /// The host that drops the packets.
     pub const fn machine(&self) -> &String {
         &self.machine
     }
@@ -174,17 +175,17 @@ fn restore(machine: &str, rules: &str) -> Result<(), String> {
     Err(format!("iptables-restore: {}", String::from_utf8_lossy(&done.stderr).trim()))
 }
 
-/// A machine with a narrow cable, in both directions. Dropped, it is wide again.
+/// A bandwidth limit on a host, in both directions. Dropping this value removes the limit.
 #[derive(Debug)]
 pub struct Narrow {
     machine: String,
 }
 
 impl Narrow {
-    /// From now on this many kbit a second pass; what waits longer than 200 ms is dropped.
+    /// Limits the host to this many kbit/s. Packets that wait longer than 200 ms are dropped.
     ///
     /// # Errors
-    /// What `tc` said.
+    /// `tc` failed.
     pub fn begin(machine: &str, kbit: u64) -> Result<Self, String> {
         let narrow = Self { machine: machine.into() };
         let filter = format!("root tbf rate {kbit}kbit burst 4kb latency 200ms");
@@ -224,7 +225,8 @@ impl Drop for Narrow {
     }
 }
 
-/// A machine whose packets to an address go by the relay's machine. Dropped, they go straight.
+/// A route that sends a host's packets for one address through the relay. Dropping this value
+/// removes the route.
 #[derive(Debug)]
 pub struct Detour {
     machine: String,
@@ -232,10 +234,10 @@ pub struct Detour {
 }
 
 impl Detour {
-    /// From now on they do.
+    /// Adds the route.
     ///
     /// # Errors
-    /// What `ip` said.
+    /// `ip` failed.
     pub fn begin(machine: &str, to: Ipv4Addr) -> Result<Self, String> {
         run(&format!("ip -n {machine} route add {to}/32 via {RELAY_ADDRESS}"))?;
         Ok(Self { machine: machine.into(), to })

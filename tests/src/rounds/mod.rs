@@ -1,11 +1,13 @@
-//! Rounds of real processes under faults, each held against the promises by the history checker.
+//! Fault-injection rounds with real processes, each verified by the history checker.
 //!
-//! A round (`round`) has rooms of its own, clients on each server (`crowd`) that talk (`session`) and do everything
-//! else (`square`), all of which is written down (`pen`, `recorder`), faults ([`Fault`]: one list of all there are,
-//! `faults` with how each is made), and its end: everything replicated, all servers the same, every timeline read from
-//! every server. `modes` repeats one fault, `torture` draws from all of them. The servers (`stage`) are on the
-//! loopback, or each on a machine of its own (`machines`) where the fault needs a network. What is needed to look into
-//! a round that broke a promise stays in a folder.
+//! A round (`round`) has its own rooms and clients on each server (`clients`), which send messages
+//! and perform other actions. Everything is recorded (`recorder`) while faults are injected
+//! ([`Fault`] lists them and `faults` implements them). At the end, everything must be replicated
+//! and all servers must agree, and every timeline is read from every server.
+//!
+//! `modes` repeats one fault and `torture` picks from all of them. The servers (`testbed`) run on
+//! loopback, or on separate virtual hosts (`network`) if the fault needs that. The artifacts of a
+//! failed round are saved in a folder (`report`).
 
 mod cases;
 mod clock;
@@ -44,7 +46,7 @@ pub use fault::Fault;
 pub use faults::volumes::{SMALL_RESERVE_MIB, Volume, move_onto_small};
 pub use torture::Torture;
 
-/// Rounds of which fault.
+/// The fault to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mode {
     /// One server is killed at a random moment and started again.
@@ -55,12 +57,12 @@ pub enum Mode {
     Wipe,
 }
 
-/// What a run is to do.
+/// The options of a run.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Draws the moments and the victims.
+    /// The seed for timing and victims.
     pub seed: u64,
-    /// Where the cluster and what is kept lies; it is made, and must not exist.
+    /// The folder for the cluster and the artifacts. It is created and must not exist.
     pub folder: PathBuf,
     /// The UDP port of the first server; `None` looks for free ones.
     pub port: Option<u16>,
@@ -71,12 +73,11 @@ pub struct Options {
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// No promise was broken; nothing is left of the run.
+    /// No guarantee was violated. Nothing is left of the run.
     Kept,
-    /// No promise was broken, but in all these rounds a rule had nothing to judge.
+    /// No guarantee was violated, but some rule was never exercised.
     Idle,
-    /// A promise was broken, or a round did not come to rest: what it takes to look into it is in
-    /// the folder.
+    /// A guarantee was violated or a round did not converge. The artifacts are in the folder.
     Broken,
 }
 
@@ -88,7 +89,8 @@ pub fn repeat(mode: Mode, rounds: u32, options: &Options) -> Result<Verdict, Str
     modes::run(mode, rounds, options)
 }
 
-/// Runs a partition 2 | 1 of that length. Makes machines: the process has namespaces of its own.
+/// Runs a 2 | 1 partition of this length. It creates virtual hosts, so the process must have its
+/// own namespaces.
 ///
 /// # Errors
 /// Why it cannot be run.
@@ -96,8 +98,9 @@ pub fn partition(cut: Duration, options: &Options) -> Result<Verdict, String> {
     modes::partition(cut, options)
 }
 
-/// Runs rounds of drawn faults. Makes machines: the process has namespaces of its own. The clusters
-/// lie in `work`, which nobody needs afterwards; broken rounds are kept in `broken`.
+/// Runs rounds of random faults. It creates virtual hosts, so the process must have its own
+/// namespaces. The clusters use the temporary folder `work`, and failed rounds are saved in
+/// `broken`.
 ///
 /// # Errors
 /// Why it cannot be run.
@@ -105,14 +108,14 @@ pub fn torture(torture: &Torture, work: &Path, broken: &Path) -> Result<Verdict,
     torture.run(work, broken)
 }
 
-/// A round that was lived, judged.
+/// A finished round with the checker's results.
 struct Judged {
     history: History,
     violations: Vec<Violation>,
-    /// How often each rule had something to judge.
+    /// How often each rule was exercised.
     judged: BTreeMap<Rule, u64>,
     figures: Figures,
-    /// What did not come to rest, in words.
+    /// Descriptions of what did not converge.
     troubles: Vec<String>,
 }
 
@@ -130,7 +133,7 @@ impl Judged {
         self.violations.iter().filter(|violation| rules.contains(&violation.rule)).count()
     }
 
-    /// How long those waited who talk and listen throughout.
+    /// The stalls of the long-lived senders and listeners.
     fn stalls(&self) -> BTreeMap<Session, Stall> {
         let stays = |who: &Session| {
             let name = self.history.sessions.get(*who);
@@ -140,7 +143,7 @@ impl Judged {
         stalls.map(|(who, stall)| (*who, *stall)).collect()
     }
 
-    /// Whose was the longest, and how long.
+    /// The longest stall and whose it was.
     fn longest_stall(&self) -> String {
         let stalls = self.stalls();
         let Some((who, stall)) = stalls.iter().max_by_key(|(_, stall)| stall.longest()) else {

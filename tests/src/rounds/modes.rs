@@ -1,4 +1,4 @@
-//! Rounds of one fault each, again and again on the same servers.
+//! Repeats rounds of a single fault on the same servers.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ use crate::ports::Ports;
 
 const SERVERS: usize = 3;
 const ROOMS: usize = 2;
-/// How long people go on talking once all servers are up again.
+/// How long clients keep sending once all servers are up again.
 const AFTERWARDS: Duration = Duration::from_millis(1200);
 /// The longest that a fault may last here.
 const LONGEST: Duration = Duration::from_secs(10);
@@ -49,7 +49,7 @@ impl Mode {
         }
     }
 
-    /// What a table of such rounds tells besides.
+    /// The additional table cells for this mode.
     fn cells(self, judged: &Judged) -> Row {
         let longest = |of: &mut dyn Iterator<Item = &Stall>| {
             Cell::Longest(of.map(Stall::longest).max().unwrap_or_default())
@@ -159,7 +159,7 @@ pub(super) fn partition(cut: Duration, options: &Options) -> Result<Verdict, Str
     Ok(Verdict::Broken)
 }
 
-/// The timelines of all rounds, as they are on every server after the last: what is not as it was.
+/// Rereads the timelines of all rounds from every server and describes those that have changed.
 pub(super) fn reread(
     stage: &Stage,
     earlier: &[(Timeline, Vec<Shown>)],

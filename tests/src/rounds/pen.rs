@@ -1,4 +1,4 @@
-//! What one client of a round writes down of all that it is told.
+//! Records everything that one client of a round does and receives.
 
 use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -13,7 +13,7 @@ use chatty_simulations::history::{Did, Session, Shown, Subject, What};
 
 use super::recorder::Recorder;
 
-/// Writes down what one session does and hears.
+/// Records the operations and events of one session.
 pub struct Pen {
     recorder: Arc<Recorder>,
     session: Session,
@@ -22,33 +22,33 @@ pub struct Pen {
     unsettled: BTreeSet<Ticket>,
 }
 
-/// What a client acts upon.
+/// An event that a client must react to.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Heard {
-    /// It is out of a room.
+    /// It was removed from a room.
     Out(RoomId),
-    /// A message of it is answered, in whatever way.
+    /// One of its messages was acknowledged or failed.
     Settled(Ticket),
     /// Its session is over.
     Ended(String),
-    /// Nothing.
+    /// No reaction is needed.
     Nothing,
 }
 
 impl Pen {
-    /// For a session that begins.
+    /// Creates the recorder for a new session.
     pub fn new(recorder: Arc<Recorder>, name: &str) -> Self {
         let session = recorder.session(name);
         let (unanswered, unsettled) = Default::default();
         Self { recorder, session, unanswered, unsettled }
     }
 
-    /// Which session it writes for.
+    /// The session that it records.
     pub const fn session(&self) -> Session {
         self.session
     }
 
-    /// The time of the round.
+    /// The time since the round started.
     pub fn now(&self) -> Time {
         self.recorder.now()
     }
@@ -63,22 +63,22 @@ impl Pen {
         self.unsettled.is_empty()
     }
 
-    /// It did something.
+    /// Records an operation.
     pub fn did(&self, did: Did) {
         self.recorder.did(self.session, did);
     }
 
-    /// It ended before its time.
+    /// Records that the session ended prematurely.
     pub fn ended(&self, why: String) {
         self.recorder.ended(self.session, why);
     }
 
-    /// It leaves in good order before the round ends.
+    /// Records that the session left cleanly before the end of the round.
     pub fn left(&self) {
         self.recorder.left(self.session);
     }
 
-    /// It said something then.
+    /// Records a message sent at `at`.
     pub fn said(&mut self, at: Time, ticket: Ticket, room: RoomId) {
         let sent = Did::Sent { ticket: ticket.0, room };
         self.recorder.note_at(at, What::Client(self.session, sent));
@@ -87,13 +87,13 @@ impl Pen {
         self.tell_unsettled();
     }
 
-    /// It read a page.
+    /// Records a page that was read.
     pub fn read(&self, room: RoomId, asked: Time, before: Option<Key>, page: &Page) {
         let (lines, more, complete) = (shown_on(page), page.more, page.complete);
         self.did(Did::Read { room, asked, before, lines, more, complete });
     }
 
-    /// It is told something.
+    /// Records an event.
     pub fn hears(&mut self, event: Event) -> Heard {
         match event {
             Event::Attached(attached) => {

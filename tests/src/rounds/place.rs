@@ -1,4 +1,4 @@
-//! Where clients run: on this machine's network, or in a network namespace.
+//! Async runtimes for clients, on this host's network or in a network namespace.
 
 use std::fs::File;
 use std::future::Future;
@@ -10,25 +10,25 @@ use nix::sched::{CloneFlags, setns};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 
-/// A runtime with one worker, all of whose sockets are of one network.
+/// A single-worker runtime whose sockets all belong to one network namespace.
 #[derive(Debug)]
 pub struct Place {
     runtime: Runtime,
 }
 
 impl Place {
-    /// On the network of this process.
+    /// Creates a runtime in this process's network namespace.
     ///
     /// # Errors
-    /// What the system says.
+    /// The runtime cannot be built.
     pub fn here() -> Result<Self, String> {
         Self::build(Builder::new_multi_thread().worker_threads(1))
     }
 
-    /// In a network namespace that `ip netns` has made.
+    /// Creates a runtime in a network namespace made by `ip netns`.
     ///
     /// # Errors
-    /// What the system says.
+    /// The namespace cannot be entered or the runtime cannot be built.
     pub fn in_namespace(name: &str) -> Result<Self, String> {
         let path = Path::new("/run/netns").join(name);
         let file = File::open(&path).map_err(|e| format!("{}: {e}", path.display()))?;
@@ -53,7 +53,7 @@ impl Place {
         Ok(Self { runtime })
     }
 
-    /// Begins something there.
+    /// Spawns a task on this runtime.
     pub fn spawn<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
@@ -61,10 +61,10 @@ impl Place {
         self.runtime.spawn(task)
     }
 
-    /// Does something there, and waits for it.
+    /// Runs a task on this runtime and waits for it.
     ///
     /// # Errors
-    /// That it panicked.
+    /// The task panicked.
     pub fn run<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,
@@ -73,10 +73,10 @@ impl Place {
         self.wait(task)
     }
 
-    /// Waits for what was begun.
+    /// Waits for a spawned task.
     ///
     /// # Errors
-    /// That it panicked.
+    /// The task panicked.
     pub fn wait<T>(&self, task: JoinHandle<T>) -> Result<T, String> {
         self.runtime.block_on(task).map_err(|error| error.to_string())
     }

@@ -1,4 +1,4 @@
-//! The history of a round while it is being lived.
+//! Records the history of a running round.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,7 +8,7 @@ use chatty_core::id::{AccountId, RoomId, Slot};
 use chatty_core::time::Time;
 use chatty_simulations::history::{Did, History, Op, Server, Session, What};
 
-/// Writes down what all sessions of a round do and hear, by one clock.
+/// Records the operations and events of all sessions of a round, by one clock.
 #[derive(Debug)]
 pub struct Recorder {
     began: Instant,
@@ -20,7 +20,7 @@ struct Live {
     history: History,
     /// How many messages each session was shown of each room.
     shown: BTreeMap<(Session, RoomId), usize>,
-    /// Which rooms each session had open from when it came on.
+    /// The rooms that each session has had open continuously.
     opened: BTreeSet<(Session, RoomId)>,
     closed: BTreeSet<(Session, RoomId)>,
     ended: BTreeMap<Session, String>,
@@ -29,7 +29,7 @@ struct Live {
 }
 
 impl Recorder {
-    /// The round begins.
+    /// Starts recording a round.
     pub fn new(servers: Vec<String>, rooms: &[String]) -> Self {
         let rooms = rooms.iter().map(|room| (RoomId::public(room), room.clone())).collect();
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -39,7 +39,7 @@ impl Recorder {
     }
 
     fn live(&self) -> MutexGuard<'_, Live> {
-        // What a session that panicked has written stands.
+        // Keep what a panicked session has recorded.
         self.live.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -49,45 +49,45 @@ impl Recorder {
         Time::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
-    /// Another session begins.
+    /// Registers a new session.
     pub fn session(&self, name: &str) -> Session {
         let mut live = self.live();
         live.history.sessions.push(name.to_owned());
         live.history.sessions.len() - 1
     }
 
-    /// A conversation of two begins.
+    /// Registers a direct conversation.
     pub fn direct(&self, room: RoomId, pair: [AccountId; 2], name: String) {
         let mut live = self.live();
         live.history.rooms.insert(room, name);
         live.history.directs.insert(room, pair);
     }
 
-    /// Its number; one that the history does not know is none of its servers.
+    /// A server's index, or `usize::MAX` if it is not one of the history's servers.
     pub fn server(&self, name: &Slot) -> Server {
         let live = self.live();
         let found = live.history.servers.iter().position(|server| server == name.as_str());
         found.unwrap_or(usize::MAX)
     }
 
-    /// Something happened now.
+    /// Records something that happened now.
     pub fn note(&self, what: What) {
         self.note_at(self.now(), what);
     }
 
-    /// A session did or heard something now.
+    /// Records a session's operation or event.
     pub fn did(&self, session: Session, did: Did) {
         self.note(What::Client(session, did));
     }
 
-    /// Something happened then.
+    /// Records something that happened at `at`.
     pub fn note_at(&self, at: Time, what: What) {
         let mut live = self.live();
         match &what {
             What::Client(session, Did::Saw { room, .. }) => {
                 *live.shown.entry((*session, *room)).or_default() += 1;
             }
-            // Who was out of it meanwhile need not be shown it all.
+            // A session that was out of the room for a while need not receive everything.
             What::Client(session, Did::Opened { room, .. })
                 if !live.closed.contains(&(*session, *room)) =>
             {
@@ -102,12 +102,12 @@ impl Recorder {
         live.history.ops.push(Op { at, what });
     }
 
-    /// This many messages of a session are not known to be replicated.
+    /// Sets how many of a session's messages are not known to be replicated.
     pub fn unsettled(&self, session: Session, count: usize) {
         self.live().unsettled.insert(session, count);
     }
 
-    /// A session left in good order before the round ends; nobody waits for it any more.
+    /// Records that a session left cleanly before the end of the round. It is no longer waited for.
     pub fn left(&self, session: Session) {
         self.did(session, Did::Ended);
         let mut live = self.live();
@@ -115,19 +115,19 @@ impl Recorder {
         live.opened.retain(|(other, _)| *other != session);
     }
 
-    /// A session ended before its time.
+    /// Records that a session ended prematurely.
     pub fn ended(&self, session: Session, why: String) {
         self.did(session, Did::Ended);
         self.live().ended.insert(session, why);
     }
 
-    /// How many answers to messages came so far.
+    /// How many acknowledgements have arrived so far.
     pub fn answers(&self) -> usize {
         let is_answer = |op: &&Op| matches!(op.what, What::Client(_, Did::Answered { .. }));
         self.live().history.ops.iter().filter(is_answer).count()
     }
 
-    /// Sessions that ended before their time, and why.
+    /// The sessions that ended prematurely, with the reasons.
     pub fn all_ended(&self) -> Vec<String> {
         let live = self.live();
         let told = |(session, why): (&Session, &String)| {
@@ -143,7 +143,7 @@ impl Recorder {
         open.map(|(_, count)| count).sum()
     }
 
-    /// How many messages of a room its sessions still lack, all added up; the room has `messages`.
+    /// How many messages of a room its sessions still lack in total, given that it has `messages`.
     pub fn not_shown(&self, room: RoomId, messages: usize) -> usize {
         let live = self.live();
         let open = live

@@ -1,4 +1,5 @@
-//! One round on a stage: clients come, talk, live through faults, and everything comes to rest.
+//! One round on a testbed: clients connect and send messages, faults are injected, and the cluster
+//! converges.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -17,62 +18,61 @@ use super::stage::Stage;
 use super::table::Row;
 use super::timeline::Timeline;
 
-/// A fault that lasts longer than this is lived through with people being answered.
+/// Clients must receive acknowledgements during a fault that lasts longer than this.
 const ANSWERED_FROM: Duration = Duration::from_secs(2);
-/// What a server's clock may be off without being noticed.
+/// The clock error that a server may have without being detected.
 const STAMP_SLACK_MS: u64 = 2000;
-/// After this time, somebody who asked for `replicated` is told `stored`.
+/// After this time, a client that asked for `replicated` is acknowledged with `stored`.
 const STORED_AFTER: Duration = Duration::from_secs(2);
 
-/// What to do in a round.
+/// The plan of a round.
 pub struct Plan {
-    /// Where people talk; nobody has before.
+    /// The new rooms in which messages are sent.
     pub rooms: Vec<String>,
-    /// Where people do what else they do; nobody has been there before.
+    /// The new room in which all other actions are performed.
     pub square: String,
-    /// At which server the maker of the square begins.
+    /// The server at which that room's founder starts.
     pub founder: Server,
-    /// Messages a second, of all clients together that only talk.
+    /// The total message rate of the plain senders, per second.
     pub rate: u32,
-    /// Who the clients are.
+    /// The kinds of clients.
     pub mix: Mix,
-    /// How long people talk before each act, and after the last one.
+    /// How long clients send before each act.
     pub lead: Duration,
-    /// See `lead`.
+    /// How long clients send after the last act.
     pub afterwards: Duration,
-    /// Whether they talk when a fault ends.
+    /// Whether clients are sending when a fault is healed.
     pub ends: Ends,
-    /// The faults: those of one act at the same time, one act after the other.
+    /// The faults. Those of one act are concurrent, and the acts run in sequence.
     pub acts: Vec<Vec<Box<dyn Strike>>>,
 }
 
-/// What people do when a fault ends.
+/// What clients do when a fault is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ends {
-    /// They go on talking.
+    /// They keep sending.
     InTalk,
-    /// They wait for answers and say nothing more.
+    /// They stop sending and wait for acknowledgements.
     InQuiet,
 }
 
-/// A round that was lived.
+/// The result of a round.
 pub struct Lived {
     /// What the checker found.
     pub judged: Judged,
     /// What was done, with times.
     pub notes: Vec<String>,
-    /// What proves that the faults happened.
+    /// The evidence that the faults happened.
     pub proofs: Vec<String>,
     /// The timelines of its rooms.
     pub timelines: Vec<(Timeline, Vec<Shown>)>,
-    /// From when all faults had ended and nobody said anything any more until all servers showed the
-    /// same.
+    /// The time from the end of all faults and sending until all servers agreed.
     pub rest: Duration,
-    /// What the faults put into a table.
+    /// The faults' table cells.
     pub cells: Row,
 }
 
-/// Lives a round.
+/// Runs a round.
 pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
     let began_ms = unix_ms();
     let rooms: Vec<_> = plan.rooms.iter().chain([&plan.square]).cloned().collect();
@@ -84,14 +84,14 @@ pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
     let mut spans = Vec::new();
     let mut troubles = Vec::new();
     for act in &mut plan.acts {
-        // The moment is the fault: it is drawn, not waited for.
+        // The timing is part of the fault, so it is random rather than awaited.
         std::thread::sleep(plan.lead);
         match play(act, &mut scene, plan.ends, &crowd, &mut proofs) {
             Ok(span) => spans.push(span),
             Err(why) => {
                 scene.note(&why);
                 troubles.push(why);
-                // What else there is of it ends too, so that the rest can be judged.
+                // Heal the act's other faults, so that the rest of the round can be checked.
                 for strike in act.iter_mut().filter(|strike| !strike.ends_last()) {
                     let _ = strike.heal(&mut scene);
                 }
@@ -110,7 +110,7 @@ pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
     let rest = quiet.elapsed();
     troubles.extend(recorder.all_ended());
     troubles.extend(crowd.settle().err());
-    // What was on its way to a server that was away is there now.
+    // Messages that were in flight to an unreachable server have now arrived.
     same = same.and_then(|()| scene.stage.converge());
     troubles.extend(same.err());
     scene.note(format!("at rest after {} ms", rest.as_millis()));
@@ -138,14 +138,14 @@ pub fn live(stage: &mut Stage, mut plan: Plan) -> Result<Lived, String> {
 
 fn gather(stage: &Stage, plan: &Plan, recorder: Arc<Recorder>) -> Result<Crowd, String> {
     let names = stage.names();
-    // Each server has one client that talks.
+    // Each server has one sender.
     let talkers = u32::try_from(names.len()).unwrap_or(u32::MAX);
     let says_every = Duration::from_secs(1) * talkers / plan.rate.max(1);
     let guests = names.iter().enumerate().flat_map(|(server, name)| {
         let place = stage.place_of(server);
         guests_of(place, name, &plan.rooms, says_every, plan.mix, stage.accounts())
     });
-    // The maker of the square comes first.
+    // The activity room's founder connects first.
     let order = (0..names.len()).map(|n| (n + plan.founder) % names.len());
     let comers = order.flat_map(|server| {
         let (name, is_founder) = (&names[server], server == plan.founder);
@@ -155,7 +155,8 @@ fn gather(stage: &Stage, plan: &Plan, recorder: Arc<Recorder>) -> Result<Crowd, 
     Crowd::gather(stage.cluster(), recorder, guests.collect(), comers.collect())
 }
 
-/// Lets faults happen together; gives when all of them showed and when the first was ended.
+/// Injects concurrent faults and heals them. Returns when all had taken effect and when the first
+/// was healed.
 fn play(
     act: &mut [Box<dyn Strike>],
     scene: &mut Scene<'_>,
@@ -210,7 +211,7 @@ fn read_all(
     timelines
 }
 
-/// Reads what the square has besides its timeline from all servers.
+/// Reads the activity room's state, other than its timeline, from all servers.
 fn read_states(stage: &Stage, square: &str, recorder: &Recorder, troubles: &mut Vec<String>) {
     for server in 0..stage.servers.len() {
         match stage.read_state(server, square) {
@@ -220,7 +221,8 @@ fn read_states(stage: &Stage, square: &str, recorder: &Recorder, troubles: &mut 
     }
 }
 
-/// Whether nobody was told `replicated` for a long time though a majority of the servers could.
+/// Reports if no message was acknowledged as `replicated` for a long time although a majority was
+/// available.
 fn unanswered(
     act: &[Box<dyn Strike>],
     history: &History,
@@ -252,13 +254,13 @@ fn unanswered(
     ))
 }
 
-/// Whether every client can get to some server all the time: the one it has, or another.
+/// Whether every client can always reach some server.
 fn leaves_servers(act: &[Box<dyn Strike>]) -> bool {
     let one = matches!(act, [strike] if strike.leaves_majority());
     one || act.iter().all(|strike| strike.leaves_another())
 }
 
-/// Who waited longer than it takes to find another server and to be answered there.
+/// Reports a client that waited longer than a failover and an acknowledgement should take.
 fn stalled(judged: &Judged, servers: usize) -> Option<String> {
     let most = chatty_simulations::reach::longest(servers) + STORED_AFTER;
     let longest = judged.stalls().values().map(Stall::longest).max()?;
@@ -271,7 +273,8 @@ fn stalled(judged: &Judged, servers: usize) -> Option<String> {
     })
 }
 
-/// What those that talk throughout were refused, or never answered: nothing forbids them anything.
+/// Reports messages of the long-lived senders that were rejected or never acknowledged. Nothing
+/// should forbid them to send.
 fn not_taken(history: &History) -> Option<String> {
     let talks = |session: &Session| {
         history.sessions.get(*session).is_some_and(|name| name.starts_with(THROUGHOUT[0]))
@@ -293,7 +296,7 @@ fn unix_ms() -> u64 {
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Lines that stand at a time at which they cannot have been said.
+/// Reports messages with timestamps outside the round.
 fn wrong_stamps(timelines: &[(Timeline, Vec<Shown>)], began_ms: u64) -> Option<String> {
     let may = began_ms.saturating_sub(STAMP_SLACK_MS)..=unix_ms() + STAMP_SLACK_MS;
     let stamps = timelines.iter().flat_map(|(_, lines)| lines).map(|line| line.key.hlc.ms());
@@ -322,7 +325,7 @@ mod tests {
         faults.iter().map(|fault| fault.draw(&mut dice)).collect()
     }
 
-    /// A message said at one second and answered at another.
+    /// A history with one message, sent and acknowledged at these seconds.
     fn answered(said: u64, told: u64, level: Level) -> History {
         let op =
             |s: u64, did| Op { at: Time::from_micros(s * 1_000_000), what: What::Client(0, did) };
@@ -333,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_under_which_a_majority_replicates_nothing_is_a_finding() {
+    fn no_replication_despite_majority_is_a_finding() {
         let at = |s: u64| Time::from_micros(s * 1_000_000);
         let stop = act(&[Fault::Stop]);
         let found = |act: &[Box<dyn Strike>], history: History| {
@@ -354,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_waits_for_longer_than_it_takes_to_find_a_server_is_a_finding() {
+    fn stall_longer_than_failover_is_a_finding() {
         let waits = |s: u64| {
             let history =
                 History { sessions: vec!["talker-s1".into()], ..answered(1, 1 + s, Level::Stored) };
@@ -376,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_of_those_that_talk_is_a_finding() {
+    fn rejected_sender_is_a_finding() {
         let refused = |name: &str| {
             let why = String::from("no");
             let what = What::Client(0, Did::Refused { ticket: 7, why });
@@ -389,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_of_another_time_is_a_finding() {
+    fn timestamp_outside_round_is_a_finding() {
         let now = unix_ms();
         let line = |ms: u64| {
             let key = Key { hlc: Hlc::at_ms(ms), ..Key::MIN };

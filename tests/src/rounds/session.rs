@@ -1,4 +1,4 @@
-//! One client of a round: it talks, reads, and writes down everything it is told.
+//! A client of a round that sends messages, reads history and records everything that it receives.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -19,46 +19,47 @@ use tokio::time::{Interval, MissedTickBehavior, interval};
 use super::pen::{Heard, Pen};
 use super::recorder::Recorder;
 
-/// How long a client that stays waits for a server: longer than all of them are ever down here.
+/// How long a long-lived client waits for a server. This is longer than any total outage in these
+/// rounds.
 pub const PATIENCE: Duration = Duration::from_secs(60);
-/// How long a client that only looks in waits for a server, and for an answer.
+/// How long a short-lived client waits for a server or a response.
 pub const VISIT_PATIENCE: Duration = Duration::from_secs(5);
-/// Lines of a page that a talking client reads now and then.
+/// The size of the history pages that a sender reads periodically.
 const PAGE_LINES: u32 = 50;
-/// How often it does.
+/// How often it reads a page.
 const READ_EVERY: Duration = Duration::from_millis(250);
 
 /// What the sessions of a round do now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Phase {
-    /// They listen, and wait for answers.
+    /// They listen and wait for acknowledgements.
     Quiet,
-    /// Those that talk talk.
+    /// The senders send messages.
     Talking,
-    /// They say goodbye.
+    /// They disconnect.
     Over,
 }
 
-/// Which client.
+/// The configuration of a client.
 #[derive(Clone, Debug)]
 pub struct Who {
     /// Its name in the history, and its nick.
     pub name: String,
-    /// The server it begins at.
+    /// The server that it starts at.
     pub server: String,
-    /// What it takes part in.
+    /// The rooms that it opens.
     pub rooms: Vec<String>,
-    /// Pause between two messages; `None` only listens.
+    /// The interval between messages, or `None` for a listener.
     pub says_every: Option<Duration>,
     /// By how many bytes every eighth message is longer.
     pub padding: usize,
     /// How long it waits for a server.
     pub patience: Duration,
-    /// Keeps its account from round to round.
+    /// The file that keeps its account across rounds.
     pub identity: PathBuf,
 }
 
-/// A client that runs.
+/// A running client.
 pub struct Talker {
     who: Who,
     chat: Chat,
@@ -70,7 +71,7 @@ pub struct Talker {
     reading: Option<JoinHandle<Reading>>,
 }
 
-/// A page that was asked for.
+/// A history request and its result.
 struct Reading {
     room: RoomId,
     asked: Time,
@@ -92,7 +93,7 @@ impl Talker {
             identity: IdentityAt::File(who.identity.clone()),
             start: Start::At(who.server.clone()),
             patience: who.patience,
-            // Nobody says anything to it: it would notice what is another's.
+            // Nobody sends it direct messages, so any that it receives were misdelivered.
             direct: Direct::Take,
             ..Options::default()
         };
@@ -109,12 +110,12 @@ impl Talker {
             reading: None,
             who: who.clone(),
         };
-        // The attach is told before anything that follows from it.
+        // Record the attach before anything that follows from it.
         while let Some(event) = talker.events.next_ready() {
             talker.pen.hears(event);
         }
         for room in &who.rooms {
-            // Who talks joins for good, who listens does not.
+            // Senders join the room and listeners only watch it.
             let opened = match who.says_every {
                 Some(_) => talker.chat.join(room, 0).await,
                 None => talker.chat.watch(room, 0).await,
@@ -127,7 +128,7 @@ impl Talker {
         Ok(talker)
     }
 
-    /// Does as the phases say, until the last.
+    /// Follows the phases until the last.
     pub async fn run(mut self, mut phase: watch::Receiver<Phase>) {
         let mut says = steady(self.who.says_every.unwrap_or(Duration::from_secs(3600)));
         let mut reads = steady(READ_EVERY);
@@ -152,8 +153,7 @@ impl Talker {
         self.chat.leave_cluster().await;
     }
 
-    /// Says something in each room, waits until it is on a majority of the disks, but not for long,
-    /// and leaves.
+    /// Sends a message to each room, waits briefly until they are replicated, and disconnects.
     pub async fn visit(mut self) {
         for _ in 0..self.rooms.len() {
             self.say().await;
@@ -169,13 +169,13 @@ impl Talker {
                 () = &mut late => break,
             }
         }
-        // What it does not know yet it will never hear of.
+        // It will never learn the outcome of messages that are still pending.
         self.pen.left();
         self.chat.leave_cluster().await;
     }
 
     async fn say(&mut self) {
-        // A full window would make it wait here instead of listening.
+        // A full window would block it here instead of letting it receive.
         if self.pen.unanswered() + 1 >= WINDOW_MAX {
             return;
         }
@@ -187,7 +187,7 @@ impl Talker {
         if self.said.is_multiple_of(8) {
             text.extend(std::iter::repeat_n('.', self.who.padding));
         }
-        // Most wait for a majority; some only for one disk.
+        // Most messages wait for a majority, and some for only one disk.
         let level = if self.said.is_multiple_of(4) { Level::Stored } else { Level::Replicated };
         let (at, room) = (self.pen.now(), *room);
         match self.chat.submit(Target::Room(name.clone()), &text, level).await {
@@ -210,9 +210,10 @@ impl Talker {
 
     fn on_page(&mut self, reading: Option<Reading>) {
         self.reading = None;
-        // A page that did not come in time says nothing.
+        // A page that timed out proves nothing.
         if let Some(Reading { room, asked, page: Ok(page) }) = reading {
-            // Where it was read, and that something is stale there, was told before it.
+            // Record the attach first, which tells where the page was read and whether that server
+            // is stale.
             while let Some(event) = self.events.next_ready() {
                 self.pen.hears(event);
             }
@@ -221,14 +222,14 @@ impl Talker {
     }
 }
 
-/// Ticks at that pace, later ones not sooner.
+/// An interval that does not catch up on missed ticks.
 pub fn steady(every: Duration) -> Interval {
     let mut interval = interval(every);
     interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
     interval
 }
 
-/// The answer of a task, or none if it has failed; waits for ever if there is no task.
+/// A task's result, or `None` if it failed. Never completes if there is no task.
 async fn answer(reading: &mut Option<JoinHandle<Reading>>) -> Option<Reading> {
     match reading {
         Some(task) => task.await.ok(),

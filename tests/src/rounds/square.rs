@@ -1,6 +1,5 @@
-//! The square: a room of each round where people do what they do besides talking. They write to each
-//! other, take other names, set the topic, read back, leave and come again; and one, who made the
-//! room, puts them out of it in turn.
+//! The actors in each round's activity room. They send direct messages, change names, set the
+//! topic, read history, leave and rejoin. The room's founder kicks them in turn.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -19,60 +18,60 @@ use super::pen::{Heard, Pen};
 use super::recorder::Recorder;
 use super::session::{PATIENCE, Phase, steady};
 
-/// How often one of them does something.
+/// How often an actor takes a turn.
 const TURN_EVERY: Duration = Duration::from_millis(200);
-/// How long somebody who was put out stays out.
+/// How long a kicked actor stays out.
 const OUT: Duration = Duration::from_millis(500);
-/// Lines of a page, and pages read one after the other.
+/// The size of a page, and how many pages are read in a row.
 const PAGE_LINES: u32 = 50;
 const PAGES: usize = 2;
 
-/// What one does in the square.
+/// An actor's role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// Makes the room, and puts others out.
+    /// Creates the room and kicks the others.
     Founder,
-    /// Everything else.
+    /// Performs all other actions.
     Regular,
 }
 
-/// Who comes to the square.
+/// The configuration of an actor.
 #[derive(Clone, Debug)]
 pub struct Comer {
     /// Its name in the history, and its first nick.
     pub name: String,
-    /// What it does.
+    /// Its role.
     pub part: Part,
-    /// The server it begins at.
+    /// The server that it starts at.
     pub server: String,
-    /// The square.
+    /// The activity room.
     pub square: String,
-    /// Where others talk, to be read.
+    /// The senders' rooms, which it reads.
     pub rooms: Vec<String>,
-    /// Keeps its account.
+    /// The file that keeps its account.
     pub identity: PathBuf,
 }
 
-/// Somebody in the square, for the others.
+/// An actor as the others know it.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    /// Who it is.
+    /// Its account.
     pub account: AccountId,
-    /// The name it goes by, as far as it was told.
+    /// Its current name, as far as it knows.
     pub nick: String,
-    /// Where its account is.
+    /// The file that keeps its account.
     pub identity: PathBuf,
     /// Its session in the history.
     pub session: usize,
 }
 
-/// All who write to each other, in the order in which they came: each to the next one.
+/// The actors that exchange direct messages, in order of arrival. Each writes to the next.
 #[derive(Debug, Default)]
 pub struct Book(Mutex<Vec<Entry>>);
 
 impl Book {
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {
-        // What somebody who panicked has written stands.
+        // Keep what a panicked actor has recorded.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -94,7 +93,7 @@ impl Book {
         entries.iter().zip(next).map(|(one, next)| [one.clone(), next.clone()]).collect()
     }
 
-    /// Those with whom somebody has conversations.
+    /// The actors with whom an account has direct conversations.
     fn others(&self, account: AccountId) -> Vec<Entry> {
         let pairs = self.pairs().into_iter();
         let other = |[one, next]: [Entry; 2]| match account {
@@ -106,17 +105,18 @@ impl Book {
     }
 }
 
-/// Where somebody stands with the square.
+/// Whether an actor is in the activity room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stands {
     Inside,
-    /// It asked to leave; what it was shown before is all told when that message is settled.
+    /// It has asked to leave. Once this message is acknowledged, all of the room's earlier events
+    /// have been delivered.
     Leaving(Ticket),
-    /// It left, or was put out then.
+    /// It left or was kicked at this time.
     Outside(Instant),
 }
 
-/// Somebody in the square.
+/// A running actor.
 pub struct Regular {
     comer: Comer,
     chat: Chat,
@@ -126,13 +126,13 @@ pub struct Regular {
     square: RoomId,
     book: Arc<Book>,
     stands: Stands,
-    /// Whether it tried to speak since it was put out.
+    /// Whether it has tried to send since it was kicked.
     tried: bool,
     turns: usize,
 }
 
 impl Regular {
-    /// Attaches and comes in.
+    /// Attaches and joins the room.
     ///
     /// # Errors
     /// Why it cannot.
@@ -153,7 +153,7 @@ impl Regular {
         let failed = |error: &dyn std::fmt::Display| format!("{}: {error}", comer.name);
         let (chat, mut events) = Chat::connect(cluster, options).await.map_err(|e| failed(&e))?;
         let mut pen = Pen::new(recorder, &comer.name);
-        // The attach is told before anything that follows from it.
+        // Record the attach before anything that follows from it.
         while let Some(event) = events.next_ready() {
             pen.hears(event);
         }
@@ -170,7 +170,8 @@ impl Regular {
         Ok(Self { comer, chat, events, pen, account, square, book, stands, tried, turns })
     }
 
-    /// Does something at every turn while people talk; counted while it does, and how often it did.
+    /// Takes turns during the sending phase. It is counted in `busy` during a turn, and `turns_had`
+    /// counts its turns.
     pub async fn run(
         mut self,
         mut phase: watch::Receiver<Phase>,
@@ -190,7 +191,7 @@ impl Regular {
                     None => return self.pen.ended("ended".into()),
                 },
                 _ = turns.tick(), if now == Phase::Talking => {
-                    // Counted before the phase is looked at, as with those that come and go.
+                    // Count before reading the phase, as the reconnecting clients do.
                     busy.fetch_add(1, Ordering::SeqCst);
                     if *phase.borrow() == Phase::Talking {
                         self.turn().await;
@@ -265,7 +266,7 @@ impl Regular {
         self.submit(to, self.square, &text).await;
     }
 
-    /// Writes to one of those it has conversations with.
+    /// Sends a direct message to one of its contacts.
     async fn write(&mut self) -> Option<Ticket> {
         let others = self.book.others(self.account);
         let other = others.get(self.turns / 2 % others.len().max(1))?;
@@ -278,7 +279,7 @@ impl Regular {
         let value = format!("topic {} of {}", self.turns, self.comer.name);
         let subject = Subject::Topic(self.square);
         self.pen.did(Did::Sets { subject, value: value.clone() });
-        // One that is refused, or whose answer is lost, is judged as one that may be there.
+        // A change that is rejected or unanswered is checked as possibly applied.
         let _ = self.chat.topic(&self.comer.square, Some(&value)).await;
     }
 
@@ -305,9 +306,10 @@ impl Regular {
             let mut before: Option<Key> = None;
             for _ in 0..PAGES {
                 let asked = self.pen.now();
-                // A page that did not come in time says nothing.
+                // A page that timed out proves nothing.
                 let Ok(page) = self.chat.page(of.clone(), before, PAGE_LINES).await else { break };
-                // Where it was read, and that something is stale there, was told before it.
+                // Record the attach first, which tells where the page was read and whether that
+                // server is stale.
                 while let Some(event) = self.events.next_ready() {
                     let heard = self.pen.hears(event);
                     self.on_heard(&heard);
@@ -322,7 +324,7 @@ impl Regular {
     }
 
     async fn leave(&mut self) {
-        // Refused, it is out already, which it will be told.
+        // A rejection means that it is already out, which an event will report.
         if self.chat.leave(&self.comer.square).await.is_err() {
             return;
         }
@@ -338,13 +340,13 @@ impl Regular {
         }
     }
 
-    /// Puts one of the others out, by the name he goes by here, and speaks on.
+    /// Kicks another actor by the name that this server knows, then sends a message.
     async fn put_out(&mut self) {
         let Ok(people) = self.chat.who(&self.comer.square).await else { return };
         let others: Vec<_> =
             people.into_iter().filter(|other| other.account != self.account).collect();
         let Some(other) = others.get(self.turns / 4 % others.len().max(1)) else { return };
-        // Who has left or has another name by now stays.
+        // The kick fails if the actor has left or been renamed.
         let _ = self.chat.kick(&self.comer.square, &other.nick, "in turn").await;
         self.say().await;
     }
@@ -362,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn each_writes_to_the_next_and_is_found_by_its_newest_name() {
+    fn contacts_form_a_ring_and_follow_renames() {
         let book = Book::default();
         (1..=3).for_each(|n| book.add(entry(n)));
         let pairs: BTreeMap<_, _> =

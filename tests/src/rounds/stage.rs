@@ -1,4 +1,4 @@
-//! Where rounds take place: the servers of a cluster, their clients' machines, and the watcher.
+//! The environment of the rounds: a cluster's servers, their clients' hosts and the observer.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -17,43 +17,43 @@ use crate::server::Server;
 use crate::system::{at, output, succeed};
 use crate::wait::until;
 
-/// A server has this long to answer what it is.
+/// The timeout for a status request.
 const STATUS_WITHIN: Duration = Duration::from_millis(2500);
-/// How soon after its start a server listens, on a busy machine.
+/// The time limit for a server to start listening on a busy machine.
 const LISTENS_MAX: Duration = Duration::from_secs(30);
-/// Servers that can reach each other are linked and show the same within this: they look for a lost
-/// one at least every 5 seconds.
+/// The time limit for reachable servers to link and converge. They redial a lost peer at least
+/// every 5 seconds.
 pub const CONVERGE_MAX: Duration = Duration::from_secs(45);
 
-/// What the servers stand on.
+/// The network that the servers run on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ground {
-    /// The network of this process, with the first server's UDP port.
+    /// This process's loopback, with the first server's UDP port.
     Loopback(u16),
-    /// A machine each, see [`machines`], which are there.
+    /// One virtual host each. The hosts must already exist.
     Machines,
 }
 
-/// A cluster that runs, with what is needed to talk to it.
+/// A running cluster and the means to talk to it.
 #[derive(Debug)]
 pub struct Stage {
     dir: PathBuf,
     accounts: PathBuf,
     cluster: Cluster,
     ground: Ground,
-    /// The watcher, which asks and judges: out of reach of every fault.
+    /// The runtime of the observer, which queries and checks the servers. No fault affects it.
     watcher: Place,
-    /// For the clients of each server; none on the loopback, where they are with the watcher.
+    /// The runtime for each server's clients. Empty on loopback, where they share the observer's.
     places: Vec<Place>,
-    /// By number.
+    /// The servers, by index.
     pub servers: Vec<Server>,
 }
 
 impl Stage {
-    /// Makes this many servers in a new folder, starts them, and waits until all are linked.
+    /// Creates this many servers in a new folder, starts them and waits until all are linked.
     ///
     /// # Errors
-    /// Why not.
+    /// A step failed.
     pub fn build(folder: &Path, count: usize, ground: Ground) -> Result<Self, String> {
         let (dir, accounts) = (folder.join("cluster"), folder.join("accounts"));
         fs::create_dir_all(&accounts).map_err(at(&accounts))?;
@@ -104,7 +104,7 @@ impl Stage {
         &self.cluster
     }
 
-    /// What the servers stand on.
+    /// The network that the servers run on.
     pub const fn ground(&self) -> Ground {
         self.ground
     }
@@ -127,20 +127,20 @@ impl Stage {
         self.servers.get_mut(server).ok_or_else(|| format!("there is no server {server}"))
     }
 
-    /// Where the watcher is.
+    /// The observer's runtime.
     pub const fn watcher(&self) -> &Place {
         &self.watcher
     }
 
-    /// Where the clients of a server are.
+    /// The runtime for a server's clients.
     pub fn place_of(&self, server: usize) -> &Place {
         self.places.get(server).unwrap_or(&self.watcher)
     }
 
-    /// What a server says of itself.
+    /// A server's status.
     ///
     /// # Errors
-    /// Why it does not answer.
+    /// It does not respond.
     pub fn status(&self, server: usize) -> Result<Status, String> {
         let name = self.name(server);
         let addr = self.cluster.address_of(name).map_err(|error| error.to_string())?;
@@ -149,10 +149,10 @@ impl Stage {
         self.watcher.run(asked)?.map_err(|why| format!("{name}: {why}"))
     }
 
-    /// What all servers say of themselves.
+    /// The status of all servers.
     ///
     /// # Errors
-    /// Which does not answer, and why.
+    /// Which server does not respond, and why.
     pub fn all_status(&self) -> Result<Vec<Status>, String> {
         (0..self.servers.len()).map(|server| self.status(server)).collect()
     }
@@ -194,10 +194,10 @@ impl Stage {
         server.listens(LISTENS_MAX)
     }
 
-    /// The same with all of them at once.
+    /// Starts all servers at once and waits until they listen.
     ///
     /// # Errors
-    /// Which does not, and why.
+    /// Which server does not, and why.
     pub fn start_all(&mut self) -> Result<(), String> {
         self.servers.iter_mut().try_for_each(|server| server.begin(&[]))?;
         self.servers.iter_mut().try_for_each(|server| server.listens(LISTENS_MAX))
@@ -206,7 +206,7 @@ impl Stage {
     /// Deletes a stopped server's data and gives it a new identity.
     ///
     /// # Errors
-    /// What the system or `chatty-server` says.
+    /// An I/O error occurred or `chatty-server` failed.
     pub fn wipe(&mut self, server: usize) -> Result<(), String> {
         let data = self.server(server)?.data();
         fs::remove_dir_all(&data).map_err(at(&data))?;
@@ -215,10 +215,10 @@ impl Stage {
         succeed(reissue.arg("reissue").arg("--dir").arg(&self.dir).arg(name))
     }
 
-    /// Has a server hand its clients over and stop.
+    /// Drains a server and waits until it has stopped.
     ///
     /// # Errors
-    /// What it waits for in vain.
+    /// The drain did not complete.
     pub fn drain(&mut self, server: usize) -> Result<(), String> {
         let server = self.server(server)?;
         let mut drain = Command::new(programs().join("chatty-server"));
@@ -226,10 +226,10 @@ impl Stage {
         server.has_stopped()
     }
 
-    /// Waits until all servers are linked and show the same.
+    /// Waits until all servers are linked and have the same timelines.
     ///
     /// # Errors
-    /// Which do not.
+    /// Which servers differ.
     pub fn converge(&mut self) -> Result<(), String> {
         until("all servers show the same", CONVERGE_MAX, || {
             self.servers.iter_mut().try_for_each(Server::lives)?;
@@ -270,7 +270,7 @@ fn brief(status: &Status) -> String {
     format!("it is {state}, {standing}, linked to {}, {lag} events behind", links_up(status))
 }
 
-/// Why the servers do not all show the same, if they do not.
+/// Describes why the servers have not converged, if they have not.
 pub fn differences(all: &[Status]) -> Option<String> {
     for status in all {
         let is_whole = status.state == ServerState::Ready && status.lag == 0;

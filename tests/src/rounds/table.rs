@@ -1,12 +1,12 @@
-//! The table at the end of a run.
+//! The summary table at the end of a run.
 
 use std::fmt;
 use std::time::Duration;
 
-/// One entry.
+/// One cell of the table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cell {
-    /// A word; not added up.
+    /// Text, which has no total.
     Word(String),
     /// A count; the total is the sum.
     Count(usize),
@@ -35,10 +35,11 @@ impl fmt::Display for Cell {
     }
 }
 
-/// A line of a table, each entry with its heading.
+/// A row of cells, each with its heading.
 pub type Row = Vec<(&'static str, Cell)>;
 
-/// A line in which no heading stands twice: words side by side, counts added, of times the longest.
+/// Merges cells with the same heading: texts are joined, counts are added and the longest time is
+/// kept.
 pub fn merged(row: Row) -> Row {
     let mut merged: Row = Row::new();
     for (heading, cell) in row {
@@ -58,14 +59,14 @@ pub struct Table {
 }
 
 impl Table {
-    /// Adds a row; the first one says the headings.
+    /// Adds a row, which also sets the headings.
     pub fn add(&mut self, row: Row) {
         let (headings, cells) = row.into_iter().unzip();
         self.headings = headings;
         self.rows.push(cells);
     }
 
-    /// What was added last, in words.
+    /// The last row as one line of text.
     pub fn last_row(&self) -> String {
         let cells = self.rows.last().into_iter().flatten();
         let words = self.headings.iter().zip(cells).map(|(name, cell)| format!("{name} {cell}"));
@@ -118,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cells_under_the_same_heading_become_one() {
+    fn cells_with_the_same_heading_are_merged() {
         let word = |word: &str| Cell::Word(word.into());
         let ms = |ms| Cell::Longest(Duration::from_millis(ms));
         let row = vec![("who", word("s1")), ("took", ms(5)), ("who", word("s2")), ("took", ms(3))];
@@ -126,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn counts_are_added_up_and_the_longest_time_stands() {
+    fn totals_sum_counts_and_keep_longest_time() {
         let mut table = Table::default();
         for (n, count, ms) in [(1, 5, 30), (2, 7, 20)] {
             table.add(vec![

@@ -1,4 +1,4 @@
-//! What is read from every server in the end.
+//! Reads the final timelines and room state from every server.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,21 +10,21 @@ use chatty_simulations::history::{Shown, State};
 
 use super::pen::shown_on;
 
-/// A server at rest answers at once; one that does not is a finding.
+/// An idle server answers immediately, so a timeout is a finding.
 const READ_PATIENCE: Duration = Duration::from_secs(10);
-/// The pages of a whole timeline.
+/// The page size for reading a whole timeline.
 const PAGE_LINES: u32 = 500;
 
-/// A timeline, and who may read it.
+/// A timeline, and an account that may read it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timeline {
-    /// What it is called.
+    /// Its display name.
     pub name: String,
     /// Its room.
     pub room: RoomId,
-    /// What its reader asks for.
+    /// The target that its reader requests.
     pub of: Target,
-    /// Where the reader's account is.
+    /// The file with the reader's account.
     pub reader: PathBuf,
 }
 

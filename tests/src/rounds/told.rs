@@ -1,4 +1,4 @@
-//! What people on each side of a partition were told while it lasted.
+//! Summarizes the acknowledgements on each side of a partition while it lasted.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -9,7 +9,8 @@ use chatty_simulations::history::{Did, History, Quantiles, What};
 
 use super::table::{Cell, Table};
 
-/// What the clients of one side said during the cut and were told before the heal.
+/// What one side's clients sent during the partition, and the responses that they got before it
+/// healed.
 #[derive(Default)]
 struct Told {
     said: usize,
@@ -19,7 +20,7 @@ struct Told {
     waits: Vec<Duration>,
 }
 
-/// What each side's clients were told during the cut.
+/// A table of each side's acknowledgements during the partition.
 pub fn told(history: &History) -> Table {
     let mut table = Table::default();
     let cut = history.ops.iter().find_map(|op| match &op.what {

@@ -1,8 +1,8 @@
-//! Rounds of drawn faults, alone and two at a time, on three and on five servers.
+//! Rounds of random faults, alone or in pairs, on three and on five servers.
 //!
-//! A seed deals the faults like cards: each comes before any comes again. A few rounds are lived on the
-//! same servers, then new ones are made; so are they after a round that broke something, which is kept
-//! with everything that the servers had on their disks.
+//! The seed shuffles the faults so that each occurs before any repeats. A cluster is reused for
+//! several rounds and then replaced. It is also replaced after a failed round, which is saved
+//! together with the servers' disks.
 
 use std::fmt::Write as _;
 use std::fs;
@@ -25,27 +25,27 @@ use super::timeline::Timeline;
 use super::{Judged, Verdict};
 use crate::system::at;
 
-/// How many rounds are lived on the same servers.
+/// How many rounds run on one cluster.
 const STRETCH: u32 = 10;
 /// One round in this many has a second fault.
 const TWO_AT_ONCE: u64 = 3;
 const ROOMS: usize = 2;
-/// How many rounds it takes until every fault was there and each rule had something to judge.
+/// How many rounds it takes until every fault has occurred and every rule was exercised.
 const JUDGES_ALL: usize = 2 * Fault::ALL.len();
 const AFTERWARDS: Duration = Duration::from_millis(800);
 
-/// What to do.
+/// The options of a torture run.
 #[derive(Clone, Debug)]
 pub struct Torture {
     /// How many rounds.
     pub rounds: u32,
-    /// Deals the faults, and draws victims and measures.
+    /// The seed for faults, victims and parameters.
     pub seed: u64,
-    /// No other fault than this.
+    /// Inject only this fault.
     pub only: Option<Fault>,
-    /// No other round than this one.
+    /// Run only this round.
     pub round: Option<u32>,
-    /// How many servers; else three and five in turn.
+    /// The number of servers. The default alternates between three and five.
     pub servers: Option<usize>,
     /// The longest that a fault may last.
     pub longest: Duration,
@@ -53,7 +53,7 @@ pub struct Torture {
     pub rate: u32,
 }
 
-/// One round as it was dealt.
+/// One round of the schedule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Dealt {
     number: u32,
@@ -112,7 +112,7 @@ impl Torture {
         }
     }
 
-    /// How to live a round again.
+    /// The command that replays a round.
     fn again(&self, dealt: &Dealt) -> String {
         let Self { rounds, seed, rate, .. } = self;
         let mut command = format!("scripts/torture --rounds {rounds} --seed {seed} --rate {rate}");
@@ -124,11 +124,11 @@ impl Torture {
         command
     }
 
-    /// Lives all rounds. The cluster lies in `work`, which nobody needs afterwards; broken rounds are
-    /// kept in `broken`.
+    /// Runs all rounds. The cluster uses the temporary folder `work`, and failed rounds are saved
+    /// in `broken`.
     ///
     /// # Errors
-    /// Why no round can be lived.
+    /// Why no round can be run.
     pub(super) fn run(&self, work: &Path, broken: &Path) -> Result<Verdict, String> {
         let all = self.deal();
         let most = all.iter().map(|dealt| dealt.servers).max().ok_or("no round is to be lived")?;
@@ -149,7 +149,7 @@ impl Torture {
     }
 }
 
-/// Servers with what was said on them so far.
+/// A cluster and the messages of its rounds so far.
 struct Stretch {
     stage: Stage,
     first: u32,
@@ -180,7 +180,7 @@ impl Run<'_> {
         };
         let plan = self.torture.plan(dealt);
         let drawn: Vec<_> = plan.acts.iter().flatten().map(|strike| strike.says()).collect();
-        // Clients that cannot even come are a finding like any other.
+        // Clients that cannot even connect are a finding like any other.
         let lived = live(&mut stretch.stage, plan).unwrap_or_else(Lived::failed);
         let took = began.elapsed();
         let Lived { judged, proofs, rest, .. } = &lived;
@@ -207,7 +207,7 @@ impl Run<'_> {
         self.keep(dealt, &lived)
     }
 
-    /// Keeps a broken round, with the servers' disks, and takes new servers for the next.
+    /// Saves a failed round with the servers' disks. The next round gets a new cluster.
     fn keep(&mut self, dealt: &Dealt, lived: &Lived) -> Result<(), String> {
         let Some(Stretch { stage, .. }) = self.stage.take() else { return Ok(()) };
         let name = format!("seed-{}-round-{}", self.torture.seed, dealt.number);
@@ -225,7 +225,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// What was said in all rounds of a stretch is as it was.
+    /// Checks that the messages of all rounds on this cluster are unchanged, then discards it.
     fn end_stretch(&mut self) -> Result<(), String> {
         let Some(stretch) = &self.stage else { return Ok(()) };
         let lost = reread(&stretch.stage, &stretch.earlier).unwrap_or_else(|why| vec![why]);
@@ -253,7 +253,7 @@ impl Torture {
 }
 
 impl Lived {
-    /// A round that could not be lived.
+    /// The result of a round that could not be run.
     fn failed(why: String) -> Self {
         Self {
             judged: Judged::new(History::default(), vec![why.clone()]),
@@ -327,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn a_hundred_rounds_have_each_fault_at_least_five_times_and_three_and_five_servers() {
+    fn hundred_rounds_cover_every_fault_and_both_cluster_sizes() {
         for seed in 0..20 {
             let dealt = torture(100, seed).deal();
             let mut times: BTreeMap<Fault, usize> = BTreeMap::new();
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_round_is_the_same_alone_as_among_the_others() {
+    fn single_round_replays_identically() {
         let all = torture(30, 7);
         let one = Torture { round: Some(23), ..all.clone() };
         let among = &all.deal()[22];
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn one_disk_is_lost_at_a_time_and_no_fault_goes_with_itself() {
+    fn fault_compatibility_is_symmetric_and_excludes_two_lost_disks() {
         for (one, other) in Fault::ALL.iter().flat_map(|one| Fault::ALL.map(|other| (*one, other)))
         {
             assert_eq!(one.goes_with(other), other.goes_with(one), "{one:?} {other:?}");

@@ -6,7 +6,7 @@ const TEXT: &str = "document.querySelector('textarea').value";
 const MASK: &str = "getComputedStyle(document.querySelector('textarea')).webkitTextSecurity";
 
 #[test]
-fn the_composer_masks_passwords_and_asks_before_a_long_paste() {
+fn composer_masks_passwords_and_confirms_long_paste() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.page("s1"));

@@ -16,7 +16,7 @@ fn creates_link(page: &Page<'_>) -> String {
 }
 
 #[test]
-fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_link() {
+fn owner_names_chat_invites_to_private_room_and_revokes_link() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &NO_GUESTS);
     let link = owner_link(&cluster);
@@ -51,7 +51,7 @@ fn the_owner_names_the_chat_invites_somebody_to_a_private_room_and_revokes_the_l
 }
 
 #[test]
-fn a_link_keeps_its_address_after_a_failover_and_applies_to_a_member_who_logs_in() {
+fn link_keeps_address_after_failover_and_applies_after_login() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(3);
     let eve = cluster.person("eve");

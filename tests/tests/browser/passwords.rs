@@ -17,7 +17,7 @@ fn shows_password_offer(page: &Page<'_>) -> bool {
 }
 
 #[test]
-fn the_owner_resets_a_password_and_the_old_browser_says_who_did() {
+fn password_reset_by_owner_is_attributed_in_old_browser() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let (address, owner) = (cluster.page("s1"), cluster.person("ann"));
@@ -64,7 +64,7 @@ fn the_owner_resets_a_password_and_the_old_browser_says_who_did() {
 }
 
 #[test]
-fn a_reset_link_works_while_still_logged_in_where_no_guests_are_admitted() {
+fn reset_link_works_while_logged_in_to_invite_only_chat() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up_with(1, &[("# guests = \"yes\"", "guests = \"no\"")]);
     let owner = cluster.person("ann");
@@ -90,7 +90,7 @@ fn a_reset_link_works_while_still_logged_in_where_no_guests_are_admitted() {
 }
 
 #[test]
-fn a_guest_is_offered_a_password_after_their_first_message_and_warned_before_logging_out() {
+fn guest_is_offered_password_and_warned_before_logout() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let [ann, bob] = ["ann", "bob"].map(|name| {
@@ -117,7 +117,7 @@ fn a_guest_is_offered_a_password_after_their_first_message_and_warned_before_log
 }
 
 #[test]
-fn typing_a_registered_name_in_a_new_browser_offers_to_log_in() {
+fn registered_name_in_new_browser_offers_login() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let bob = cluster.person("bob");

@@ -10,7 +10,7 @@ fn create(page: &Page<'_>, name: &str) {
 }
 
 #[test]
-fn rooms_are_created_by_name_and_only_public_ones_are_listed_for_others() {
+fn rooms_are_created_by_name_and_only_public_ones_are_listed() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let [ann, bob] = ["ann", "bob"].map(|name| {
@@ -43,7 +43,7 @@ fn rooms_are_created_by_name_and_only_public_ones_are_listed_for_others() {
 }
 
 #[test]
-fn a_moderator_is_offered_either_read_only_or_posting_again() {
+fn moderator_can_toggle_read_only() {
     let Some(browser) = Browser::start() else { return };
     let cluster = TestCluster::up(1);
     let ann = browser.open("ann", &cluster.page("s1"));

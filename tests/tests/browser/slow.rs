@@ -1,4 +1,4 @@
-//! Ann reads behind a slow line, and Bob says more than it carries.
+//! A user reads over a slow link while another sends more than it can carry.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -12,17 +12,18 @@ use chatty_tests::{Browser, LONG, Page, TestCluster, eventually};
 
 use super::ROOM;
 
-/// What the slow line carries in a second. Of what Bob says at once it carries a quarter by the next time.
+/// Throughput of the slow link in bytes per second. It carries a quarter of each of Bob's bursts
+/// before the next one.
 const BYTES: u32 = 1000;
 
-/// A line between browsers and a server's page, on this machine.
+/// A local throttling proxy between browsers and a server's web listener.
 #[derive(Debug, Default)]
 struct Line {
-    /// Bytes a second towards browsers; 0: as many as come.
+    /// Downstream rate in bytes per second, or 0 for unlimited.
     rate: AtomicU32,
-    /// Bytes that it carried to them so far, slow or not.
+    /// Total bytes forwarded downstream, throttled or not.
     carried: AtomicU32,
-    /// WebSockets that were opened.
+    /// Number of WebSockets opened.
     sockets: AtomicU32,
 }
 
@@ -33,7 +34,7 @@ impl Line {
         let laid = Arc::clone(&line);
         thread::spawn(move || {
             for browser in end.incoming().flatten() {
-                // Where no server listens, nobody answers here.
+                // If the server isn't listening, drop the connection.
                 if let Ok(server) = TcpStream::connect((Ipv4Addr::LOCALHOST, there)) {
                     join(&laid, browser, server);
                 }
@@ -42,7 +43,7 @@ impl Line {
         line
     }
 
-    /// What a browser says goes at once.
+    /// Forwards upstream traffic without throttling.
     fn up(&self, mut browser: TcpStream, mut server: TcpStream) {
         let mut piece = [0; 4096];
         while let Ok(length @ 1..) = browser.read(&mut piece) {
@@ -82,7 +83,7 @@ fn join(line: &Arc<Line>, browser: TcpStream, server: TcpStream) {
     thread::spawn(move || down.down(server, browser));
 }
 
-/// A cluster whose `s1` shows its page at the end of a line.
+/// Starts a cluster in which `s1` serves the web app through the proxy.
 fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
     let cluster = TestCluster::down(servers);
     let (here, there) = (cluster.base_port(), cluster.base_port() + 9);
@@ -96,7 +97,7 @@ fn behind_a_line(servers: usize) -> (TestCluster, Arc<Line>) {
     (cluster, line)
 }
 
-/// KiB of memory that a server's process has.
+/// Returns the memory usage of the server process in KiB.
 fn memory(cluster: &TestCluster, server: &str) -> i64 {
     let status = fs::read_to_string(format!("/proc/{}/status", cluster.pid(server)));
     let status = status.expect("it runs");
@@ -104,7 +105,7 @@ fn memory(cluster: &TestCluster, server: &str) -> i64 {
     rss.trim().trim_end_matches(" kB").parse().expect("a number")
 }
 
-/// Whether anybody sees the page: a tab that is behind another one asks its server for no sign of life.
+/// Sets the page's visibility. A background tab doesn't ping its server.
 fn turn(ann: &Page<'_>, hidden: &str) {
     ann.runs(&format!(
         "(Object.defineProperty(document, 'hidden', {{ value: {hidden}, configurable: true }}),
@@ -112,7 +113,7 @@ fn turn(ann: &Page<'_>, hidden: &str) {
     ));
 }
 
-/// Reads back to the first thing that Bob said; gives how many there were.
+/// Scrolls back to Bob's first message and returns the number of messages.
 fn reads_back(ann: &Page<'_>) -> u64 {
     let script = "new Promise((done) => {
         const [log, seen] = [document.querySelector('.log'), new Set()];
@@ -130,8 +131,9 @@ fn reads_back(ann: &Page<'_>) -> u64 {
     ann.runs(script).as_u64().expect("a count")
 }
 
-/// The line is slow for this long. Then Ann has everything, from the one socket that she had at first. Returns how many
-/// KiB more her server needed than the last one, which has the same messages and no clients.
+/// Throttles the link for `span`, then checks that Ann received everything over the original
+/// socket. Returns how many KiB more their server used than the last server, which has the same
+/// messages but no clients.
 fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
     let browser = Browser::start()?;
     let (cluster, line) = behind_a_line(servers);
@@ -166,18 +168,18 @@ fn reads_on_a_slow_line(servers: usize, span: Duration) -> Option<i64> {
 }
 
 #[test]
-fn whoever_reads_on_a_line_of_1_kb_a_second_is_not_cut_off_and_misses_nothing() {
+fn reader_at_1_kb_per_second_stays_connected_and_misses_nothing() {
     reads_on_a_slow_line(1, Duration::from_secs(10));
 }
 
 mod long {
     use super::*;
 
-    /// As long as nextest lets a test run, nearly.
+    /// Just under the nextest timeout.
     const SPAN: Duration = Duration::from_mins(9);
 
     #[test]
-    fn a_line_of_1_kb_a_second_for_many_minutes_costs_the_server_less_than_2_mib() {
+    fn long_lived_slow_reader_costs_server_less_than_2_mib() {
         let Some(cost) = reads_on_a_slow_line(3, SPAN) else { return };
         println!("{cost} KiB more than a server without clients");
         assert!(cost < 2048, "{cost} KiB");

@@ -1,10 +1,11 @@
-//! The page as `docs/web-hosting.md` has it: one name for all servers, with an address for each. Ann has it open at home.
+//! The web app as deployed in `docs/page.md`: one host name for all servers, with an address for
+//! each. A user has it open at home.
 
 use chatty_tests::Browser;
 
 use super::*;
 
-/// A certificate for the name, and what else it takes that a server shows its page.
+/// Creates a certificate for the hostname and the other setup needed to serve the web app.
 const NAME: &str = r#"
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=chat.example.org \
   -addext subjectAltName=DNS:chat.example.org -keyout privkey.pem -out fullchain.pem
@@ -22,7 +23,7 @@ key_of() { # CERTIFICATE
 }
 "#;
 
-/// Each server has the certificate itself, as `page.toml` says.
+/// Each server terminates TLS itself, as in `page.toml`.
 const OWN: &str = r#"
 tail -n +2 page.toml >web.toml # the section is there
 for i in 1 2 3; do
@@ -36,7 +37,7 @@ done
 trust=$(key_of fullchain.pem) addresses='"10.0.0.1","10.0.0.2","10.0.0.3"'
 "#;
 
-/// Ann comes in, and finds the servers by the name alone.
+/// Ann connects, finding the servers through DNS alone.
 const COMES: &str = r#"
 echo 'nameserver 127.0.0.1' >resolv.conf
 mount --bind resolv.conf /etc/resolv.conf
@@ -68,7 +69,7 @@ does '["presses",0,"Enter"]'
 shows '▏'
 "#;
 
-/// Her server is killed while she types, and then she opens the page anew while no other answers.
+/// Kills Ann's server while they type. They then reload the page while no other server responds.
 const KILLED: &str = r#"
 to_server() { ssh "root@10.0.0.$1" "kill -$2 \$(</run/chatty.pid)"; }
 does '["runs",0,"navigator.serviceWorker.ready.then(() => null)"]'
@@ -97,7 +98,7 @@ ssh "root@10.0.0.$mine" systemctl start chatty
 all_linked
 "#;
 
-/// She takes her computer to another network.
+/// Moves Ann's computer to another network.
 const ELSEWHERE: &str = r#"
 ip link set eth0 down
 ip address flush dev eth0
@@ -109,14 +110,15 @@ shows 'ann Half a sentence.\n'
 echo "said $(since "$from") ms after the network was another one"
 "#;
 
-/// What everybody has in the end.
+/// Prints the final history.
 const SAID: &str = r#"
 echo '=== said'
 target/release/chatty --cluster cluster history lobby --last 100 --json | grep -o '"text":"[^"]*"'
 "#;
 
 impl Machines {
-    /// Sets the servers up as `docs/operate.md` says, with their pages as this does, and has Ann live that.
+    /// Sets up the servers as in `docs/operate.md`, configures the web app with `pages`, and runs
+    /// the steps in `life` as Ann.
     #[track_caller]
     fn live(mut self, pages: &str, life: &[&str]) -> Vec<String> {
         self.types_headings(|heading| heading.starts_with(['1', '2', '3']));
@@ -134,7 +136,7 @@ impl Machines {
 }
 
 #[test]
-fn a_page_behind_one_name_for_all_servers_outlives_its_own_and_a_change_of_network() {
+fn web_app_behind_shared_hostname_survives_failover_and_network_change() {
     if !Browser::is_there() {
         return;
     }
@@ -147,7 +149,8 @@ fn a_page_behind_one_name_for_all_servers_outlives_its_own_and_a_change_of_netwo
 mod long {
     use super::*;
 
-    /// `s2` is behind nginx, which has the certificate, and `s3` behind Caddy, which makes its own.
+    /// `s2` is behind nginx, which uses the certificate, and `s3` is behind Caddy, which issues its
+    /// own.
     const PROXIES: &str = r#"
 cat >web.toml <<'END_OF_FILE'
 listen = ["127.0.0.1:7400"]
@@ -180,7 +183,7 @@ until [[ -s $vouches ]]; do sleep 0.1; done
 trust=$(key_of fullchain.pem),$(key_of $vouches) addresses='"10.0.0.2","10.0.0.3"'
 "#;
 
-    /// The page is led by nginx, and when that is gone by Caddy.
+    /// The web app connects through nginx, then fails over to Caddy.
     const LED: &str = r#"
 says 'By nginx.'
 shows 'ann By nginx.\n'
@@ -192,11 +195,11 @@ is_at 3
 "#;
 
     #[test]
-    fn nginx_and_caddy_lead_to_the_page_as_the_documentation_has_them() {
+    fn documented_nginx_and_caddy_configs_work() {
         if !Browser::is_there() {
             return;
         }
-        // In runlevel 1 Debian starts no service that it installs.
+        // In runlevel 1, Debian doesn't start services on installation.
         let need =
             "source scripts/lib.sh; need nginx nginx 'a proxy' && need caddy caddy 'a proxy'";
         let mut shell = Command::new("bash");

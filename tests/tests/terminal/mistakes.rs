@@ -7,7 +7,7 @@ fn rooms(person: &Person) -> Vec<String> {
 }
 
 #[test]
-fn a_long_paste_is_sent_only_after_a_second_enter() {
+fn long_paste_requires_second_enter() {
     let cluster = TestCluster::up(1);
     let (ann, bob) = (opened(&cluster.person("ann")), cluster.person("bob"));
     let paste = format!("{}\nthe end", "word ".repeat(14_000));
@@ -23,7 +23,7 @@ fn a_long_paste_is_sent_only_after_a_second_enter() {
 }
 
 #[test]
-fn a_lone_hashtag_and_a_lone_mention_are_messages() {
+fn lone_hashtag_and_lone_mention_are_messages() {
     let cluster = TestCluster::up(1);
     let eve = cluster.person("eve");
     eve.ok(&["join", "lobby"]);
@@ -36,7 +36,7 @@ fn a_lone_hashtag_and_a_lone_mention_are_messages() {
 }
 
 #[test]
-fn the_jump_dialog_asks_before_it_creates_a_room() {
+fn jump_dialog_confirms_room_creation() {
     let cluster = TestCluster::up(1);
     let person = cluster.person("ann");
     let ann = opened(&person);
@@ -52,7 +52,7 @@ fn the_jump_dialog_asks_before_it_creates_a_room() {
 }
 
 #[test]
-fn the_jump_dialog_completes_a_room_that_the_user_has_not_joined() {
+fn jump_dialog_completes_unjoined_room() {
     let cluster = TestCluster::up(1);
     let bob = cluster.person("bob");
     bob.ok(&["join", "galley"]);
@@ -66,7 +66,7 @@ fn the_jump_dialog_completes_a_room_that_the_user_has_not_joined() {
 }
 
 #[test]
-fn a_password_after_an_irc_command_is_neither_shown_nor_recalled() {
+fn password_after_irc_command_is_neither_shown_nor_recalled() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     ann.says("Good evening.");

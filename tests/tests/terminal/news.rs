@@ -1,4 +1,4 @@
-//! What is new in other rooms, on one device of a person and on several.
+//! Unread markers for other rooms, on one device and across several.
 
 use std::time::{Duration, Instant};
 
@@ -6,7 +6,7 @@ use chatty_tests::{Person, Terminal, TestCluster};
 
 use super::{LOBBY, account_in, count, device};
 
-/// Two devices of one person. Each has seen all there is, and stands in the first room.
+/// Opens two devices for one user, both with everything read and the first room selected.
 #[track_caller]
 fn two_devices(cluster: &TestCluster, person: &Person, rooms: [&str; 2]) -> [Terminal; 2] {
     let account = account_in(cluster, person, &rooms);
@@ -21,7 +21,7 @@ fn two_devices(cluster: &TestCluster, person: &Person, rooms: [&str; 2]) -> [Ter
     devices
 }
 
-/// Says this many lines, each of some rows: `line 1 of many words …`.
+/// Sends `count` messages that each span several rows: `line 1 of many words …`.
 #[track_caller]
 fn says_much(person: &Person, room: &str, count: usize) {
     let mut flow = person.flow(room);
@@ -32,7 +32,7 @@ fn says_much(person: &Person, room: &str, count: usize) {
 }
 
 #[test]
-fn two_devices_of_one_person_count_the_same_and_show_each_line_once() {
+fn two_devices_agree_on_unread_counts_and_show_each_message_once() {
     let cluster = TestCluster::up(2);
     let (ann, bob) = (cluster.person("ann").on("s1"), cluster.person("bob"));
     let devices = two_devices(&cluster, &bob, ["lobby", "work"]);
@@ -53,7 +53,7 @@ fn two_devices_of_one_person_count_the_same_and_show_each_line_once() {
 }
 
 #[test]
-fn what_is_read_on_one_device_is_read_on_the_other_within_a_second() {
+fn read_state_syncs_between_devices_within_a_second() {
     let cluster = TestCluster::up(2);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
@@ -69,12 +69,12 @@ fn what_is_read_on_one_device_is_read_on_the_other_within_a_second() {
         here.shows(LOBBY);
         took
     };
-    // A busy machine may be late now and then.
+    // Allow occasional delays on a busy machine.
     assert!((0..5).any(|_| takes() < Duration::from_secs(1)), "it is later each time");
 }
 
 #[test]
-fn what_is_muted_on_one_device_is_muted_on_the_other_until_his_name_falls() {
+fn mute_syncs_between_devices_and_mentions_override_it() {
     let cluster = TestCluster::up(2);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let [here, there] = two_devices(&cluster, &bob, ["lobby", "work"]);
@@ -87,7 +87,7 @@ fn what_is_muted_on_one_device_is_muted_on_the_other_until_his_name_falls() {
 }
 
 #[test]
-fn whoever_is_called_in_another_room_hears_the_bell() {
+fn mention_in_other_room_rings_bell() {
     let cluster = TestCluster::up(1);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
@@ -99,14 +99,14 @@ fn whoever_is_called_in_another_room_hears_the_bell() {
         ann.say("work", "Good evening.");
         bob.has_news("work", news);
     }
-    // For the first line it would have rung before the second was counted.
+    // A bell for the first message would have rung before the second was counted.
     assert!(!bob.has_rung());
     ann.say("work", "bob, are you there?");
     bob.rings();
 }
 
 #[test]
-fn nothing_is_new_where_only_somebody_spoke_who_is_ignored_and_a_word_calls() {
+fn ignored_users_cause_no_unreads_and_keywords_notify() {
     let cluster = TestCluster::up(2);
     let (ann, cyn) = (cluster.person("ann"), cluster.person("cyn"));
     let [here, there] = two_devices(&cluster, &cluster.person("bob"), ["lobby", "work"]);
@@ -121,7 +121,7 @@ fn nothing_is_new_where_only_somebody_spoke_who_is_ignored_and_a_word_calls() {
 }
 
 #[test]
-fn a_new_device_counts_what_is_new_after_all_servers_were_restarted() {
+fn new_device_counts_unreads_after_full_restart() {
     let cluster = TestCluster::up(2);
     let (ann, bob) = (cluster.person("ann"), cluster.person("bob"));
     let account = account_in(&cluster, &bob, &["galley", "lobby", "work"]);
@@ -147,7 +147,7 @@ fn a_new_device_counts_what_is_new_after_all_servers_were_restarted() {
 }
 
 #[test]
-fn whoever_comes_to_many_new_lines_is_led_to_the_first() {
+fn room_with_many_unreads_leads_to_first_unread() {
     let cluster = TestCluster::up(1);
     let bob = cluster.person("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);
@@ -161,7 +161,7 @@ fn whoever_comes_to_many_new_lines_is_led_to_the_first() {
 }
 
 #[test]
-fn another_room_is_shown_at_its_end_however_far_one_looked_back() {
+fn switching_rooms_resets_scroll_position() {
     let cluster = TestCluster::up(1);
     let bob = cluster.person("bob");
     let account = account_in(&cluster, &bob, &["lobby", "work"]);

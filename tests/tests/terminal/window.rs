@@ -5,7 +5,7 @@ use nix::sys::signal::Signal;
 
 use super::{LOBBY, leave, opened};
 
-/// Whether anything is coloured.
+/// Returns whether the output contains any color codes.
 fn has_colours(painted: &str) -> bool {
     let codes = painted.split("\x1b[").skip(1).filter_map(|rest| rest.split_once('m'));
     let mut codes = codes.flat_map(|(codes, _)| codes.split(';'));
@@ -13,7 +13,7 @@ fn has_colours(painted: &str) -> bool {
 }
 
 #[test]
-fn the_help_can_be_read_in_a_narrow_window_and_the_next_letter_is_typed() {
+fn help_fits_narrow_window_and_next_key_is_typed() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     ann.says("/help");
@@ -25,7 +25,7 @@ fn the_help_can_be_read_in_a_narrow_window_and_the_next_letter_is_typed() {
 }
 
 #[test]
-fn tab_goes_through_all_whose_name_begins_so() {
+fn tab_cycles_through_matching_nicks() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     for nick in ["ben", "bob"] {
@@ -40,7 +40,7 @@ fn tab_goes_through_all_whose_name_begins_so() {
 }
 
 #[test]
-fn ctrl_d_and_ctrl_c_twice_leave_cleanly() {
+fn ctrl_d_and_double_ctrl_c_exit_cleanly() {
     let cluster = TestCluster::up(1);
     for keys in [["C-d"].as_slice(), &["C-c", "C-c"]] {
         let ann = opened(&cluster.person("ann"));
@@ -50,7 +50,7 @@ fn ctrl_d_and_ctrl_c_twice_leave_cleanly() {
 }
 
 #[test]
-fn whoever_asks_again_to_leave_waits_no_longer_for_a_server() {
+fn second_quit_stops_waiting_for_server() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     cluster.ok(&["down"]);
@@ -65,7 +65,7 @@ fn whoever_asks_again_to_leave_waits_no_longer_for_a_server() {
 }
 
 #[test]
-fn ctrl_z_leaves_the_terminal_to_the_shell_and_fg_brings_the_session_back() {
+fn ctrl_z_suspends_and_fg_resumes() {
     let cluster = TestCluster::up(1);
     let ann = Terminal::with_jobs(&cluster.person("ann"));
     ann.shows(LOBBY);
@@ -81,7 +81,7 @@ fn ctrl_z_leaves_the_terminal_to_the_shell_and_fg_brings_the_session_back() {
 
 /// Depends on the release profile: with overflow checks, crossterm panics on these.
 #[test]
-fn reports_with_coordinate_zero_do_not_end_the_session() {
+fn reports_with_zero_coordinate_do_not_end_session() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     // A click in two encodings, and a cursor position.
@@ -92,7 +92,7 @@ fn reports_with_coordinate_zero_do_not_end_the_session() {
 }
 
 #[test]
-fn flags_leave_nothing_behind_when_they_are_erased() {
+fn deleting_flag_emoji_leaves_no_artifacts() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     ann.types("x🇩🇪🇩🇪");
@@ -105,7 +105,7 @@ fn flags_leave_nothing_behind_when_they_are_erased() {
 }
 
 #[test]
-fn a_signal_ends_the_session_and_leaves_the_terminal_as_it_was() {
+fn signal_ends_session_and_restores_terminal() {
     let cluster = TestCluster::up(1);
     for signal in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
         let ann = opened(&cluster.person("ann"));
@@ -115,7 +115,7 @@ fn a_signal_ends_the_session_and_leaves_the_terminal_as_it_was() {
 }
 
 #[test]
-fn a_password_is_shown_as_dots_and_does_not_come_back() {
+fn password_is_masked_and_not_recalled() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     ann.says("Good evening.");
@@ -131,10 +131,10 @@ fn a_password_is_shown_as_dots_and_does_not_come_back() {
 }
 
 #[test]
-fn a_megabyte_is_pasted_and_cleared_again() {
+fn megabyte_paste_can_be_cleared() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
-    // As keys, three Ctrl-C would leave.
+    // If handled as keys, the three Ctrl-C characters would quit.
     ann.pastes(&format!("{}\u{3}\u{3}\u{3}\nthe end", "word ".repeat(200_000)));
     ann.shows("▏the end");
     ann.press("C-c");
@@ -145,7 +145,7 @@ fn a_megabyte_is_pasted_and_cleared_again() {
 }
 
 #[test]
-fn who_wants_no_colours_gets_none() {
+fn colors_can_be_disabled() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     assert!(has_colours(&ann.painted()));
@@ -157,7 +157,7 @@ fn who_wants_no_colours_gets_none() {
 }
 
 #[test]
-fn one_reads_and_writes_in_40_columns_and_nothing_typed_is_lost_with_the_size() {
+fn works_in_40_columns_and_resize_keeps_input() {
     let cluster = TestCluster::up(1);
     let ann = opened(&cluster.person("ann"));
     ann.types("This is too long for a narrow window.");

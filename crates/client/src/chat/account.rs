@@ -1,4 +1,4 @@
-//! The account of a session, and the file that keeps it.
+//! A session's account and the file that stores it.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -13,24 +13,24 @@ use crate::identity::{Found, IdentityAt, IdentityError, IdentityFile, Kept, Mint
 use crate::identity::{nick_in, supersedes};
 use crate::outbox::Owner;
 
-/// How often a newer token is kept.
+/// How often a newer token is saved.
 const SAVE_EVERY: Duration = Duration::from_secs(5);
 
 /// The account and its file.
 pub(crate) struct Account {
     file: Option<IdentityFile>,
-    /// The cluster, to find the file of another nick; `None` if the user named the file.
+    /// The cluster, used to find the file of another nick. `None` if the user named the file.
     cluster: Option<Cluster>,
     pub(crate) token: Vec<u8>,
-    /// Whose it is; `None` before the first attach.
+    /// The account's ID. `None` before the first attach.
     pub(crate) id: Option<AccountId>,
-    /// The name to ask for.
+    /// The name to request.
     pub(crate) wish: Option<String>,
     minting: Option<Minting>,
     saved_at: Instant,
     /// See [`Owner`].
     found_by: String,
-    /// The same account under names that it took since.
+    /// Copies of the account's file, under names that it has taken since.
     copies: Vec<IdentityFile>,
 }
 
@@ -53,7 +53,7 @@ impl Account {
                 let file = std::path::absolute(file).unwrap_or_else(|_| file.clone());
                 format!("file {}", file.display())
             }
-            // Each time another guest: he has nothing but the name he asks for.
+            // Every run is a new guest, who is identified only by the name that they request.
             (IdentityAt::Nowhere, None) => String::new(),
             (IdentityAt::StateFolder | IdentityAt::Nowhere, _) => {
                 format!("nick {}", name.to_lowercase())
@@ -72,16 +72,16 @@ impl Account {
             copies: Vec::new(),
         };
         match &account.file {
-            // A passing guest claims no name that he did not ask for.
+            // A temporary guest claims no name unless they asked for one.
             None => account.wish = asked,
             Some(file) => match file.find(options.patience).await? {
                 Found::None(minting) => account.minting = Some(minting),
                 Found::Account(kept) => {
                     account.token = kept.token();
                     account.id = Some(kept.account);
-                    // The account has a name of its own, perhaps another than the nick under
-                    // which it was found: `nick` changes it. A file named by the user tells
-                    // nothing of a name, so there a nick is a wish.
+                    // The account already has a name, which may differ from the nick that it was
+                    // found under, because `nick` changes it. A file that the user named implies no
+                    // name, so there a nick is a request to rename.
                     account.wish = asked.filter(|_| account.cluster.is_none());
                 }
             },
@@ -89,22 +89,22 @@ impl Account {
         Ok(account)
     }
 
-    /// For what waits in an outbox.
+    /// Identifies whose messages an outbox holds.
     pub(crate) fn owner(&self) -> Owner {
         Owner { account: self.id, found_by: self.found_by.clone() }
     }
 
-    /// Where the outbox of this account is, if the account is kept in a file.
+    /// The path of the account's outbox, if the account is stored in a file.
     pub(crate) fn outbox_path(&self) -> Option<PathBuf> {
         self.file.as_ref().map(|file| file.path().with_extension("outbox"))
     }
 
-    /// Where what is half said is kept, if the account is.
+    /// The path of the account's drafts, if the account is stored in a file.
     pub(crate) fn drafts_path(&self) -> Option<PathBuf> {
         self.file.as_ref().map(|file| file.path().with_extension("drafts"))
     }
 
-    /// Where it is kept how servers are reached over TCP, if the account is.
+    /// The path of the cache of the servers' TCP listeners, if the account is stored in a file.
     pub(crate) fn listeners_path(&self) -> Option<PathBuf> {
         self.file.as_ref().map(|file| file.path().with_extension("tcp"))
     }
@@ -114,15 +114,15 @@ impl Account {
         self.file.clone()
     }
 
-    /// Keeps the newest token. If another account was kept here before somebody logged in, returns the file to which
-    /// that one was moved.
+    /// Saves the newest token. If a login replaced another account in this file, returns the file
+    /// to which that account was moved.
     pub(crate) fn save(&mut self, client: &Client) -> Result<Option<PathBuf>, IdentityError> {
         self.saved_at = Instant::now();
         client.account().map_or(Ok(None), |account| self.keep(account, client.token()))
     }
 
-    /// A file that somebody deleted meanwhile stays deleted. One in which somebody logged in as another account, with
-    /// another program, stays that one's.
+    /// A file that was deleted in the meantime stays deleted. A file in which another process has
+    /// logged in to a different account is left alone.
     fn keep(&mut self, account: AccountId, token: &[u8]) -> Result<Option<PathBuf>, IdentityError> {
         let Some(file) = &self.file else { return Ok(None) };
         if token == self.token || (self.minting.is_none() && !file.exists()) {
@@ -146,24 +146,24 @@ impl Account {
         let kept = Kept::new(account, token);
         file.save(&kept)?;
         let copies = self.copies.iter().filter(|copy| !copy.keeps_another(account));
-        // What cannot be written there is as old as it was.
+        // A copy that can't be written keeps its old token.
         copies.for_each(|copy| drop(copy.save(&kept)));
         (self.id, self.token) = (Some(account), token.to_vec());
         self.minting = None;
         Ok(aside)
     }
 
-    /// Whether it is time to keep a newer token.
+    /// Whether it is time to save a newer token.
     pub(crate) fn is_save_due(&self) -> bool {
         self.saved_at.elapsed() >= SAVE_EVERY
     }
 
-    /// Keeps nothing from now on: the account lasts as long as this process.
+    /// Stops saving. The account then lasts only as long as this process.
     pub(crate) fn give_up(&mut self) {
         self.file = None;
     }
 
-    /// The account is found under its new name, too.
+    /// Makes the account findable under its new name as well.
     pub(crate) fn renamed(&mut self, nick: &str) {
         if let (Some(file), Some(cluster)) = (&self.file, &self.cluster)
             && !self.id.is_some_and(|id| file.keeps_another(id))
@@ -176,7 +176,7 @@ impl Account {
         }
     }
 
-    /// Gives the newest token to all files that keep the account under other names.
+    /// Writes the newest token to all files that store the account under other names.
     pub(crate) fn renew_copies(&self) {
         if let (Some(file), Some(_)) = (&self.file, &self.cluster) {
             file.renew_copies();
@@ -188,7 +188,7 @@ impl Account {
 mod tests {
     use super::*;
 
-    /// A guest whose account is kept in the first of these files, and in the others.
+    /// A guest whose account is stored in the first file, with a copy in the second.
     fn guest(id: AccountId, files: [IdentityFile; 2]) -> Account {
         files.iter().for_each(|file| file.save(&Kept::new(id, b"guest")).unwrap());
         let [file, copy] = files;
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_still_open_takes_no_login_of_another_back() {
+    fn running_process_does_not_overwrite_another_login() {
         let folder = std::env::temp_dir().join(format!("chatty-open-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let files = ["me.id", "other.id"].map(|name| IdentityFile::new(folder.join(name)));
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_logs_in_as_somebody_else_loses_no_guest_and_none_of_his_names() {
+    fn login_preserves_previous_guest_and_its_copies() {
         let folder = std::env::temp_dir().join(format!("chatty-login-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let file = |name: &str| IdentityFile::new(folder.join(name));
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_logs_in_again_and_again_loses_nobody_he_was() {
+    fn repeated_logins_preserve_every_previous_account() {
         let folder = std::env::temp_dir().join(format!("chatty-again-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
         let file = |name: &str| IdentityFile::new(folder.join(name));

@@ -1,4 +1,4 @@
-//! Accounts with a password: a name that stays, logging in with it, and the devices on which one has logged in.
+//! Password accounts: registration, login, and the devices on which an account is logged in.
 
 use chatty_core::chat::features::devices::{Devices, DevicesAre, TakeBack};
 use chatty_core::chat::features::password::ChangePassword;
@@ -16,7 +16,7 @@ use super::{Chat, ConnectError, Entry, Events, Options, Reader, confused};
 use crate::cluster::Cluster;
 use crate::identity::{IdentityAt, IdentityFile, nick_in};
 
-/// What this computer is called, for the list of devices.
+/// This computer's name, for the device list.
 pub fn this_device() -> String {
     let name = nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok());
     let name = name.filter(|name| !name.is_empty() && !name.contains(char::is_control));
@@ -50,12 +50,12 @@ pub async fn taken_name(
 }
 
 impl Chat {
-    /// As [`Self::start`], as the account of that name and password. It is kept where the options say. If another
-    /// account is kept there, that one is moved: see
+    /// Like [`Self::start`], but logs in with a name and password. The account is stored where the
+    /// options specify. Another account stored there is moved: see
     /// [`IdentityFile::before_for`](crate::identity::IdentityFile::before_for).
     ///
     /// # Errors
-    /// As [`Self::start`]. That the password is wrong is told by [`Self::attached`].
+    /// As [`Self::start`]. A wrong password is reported by [`Self::attached`].
     pub async fn log_in(
         cluster: &Cluster,
         options: Options,
@@ -66,11 +66,11 @@ impl Chat {
         Self::begin(cluster, options, Reader::Person, login).await
     }
 
-    /// Sets a new password with the secret of a reset link, which logs out all other devices. Then continues like
-    /// [`Self::log_in`].
+    /// Sets a new password with the secret of a reset link, which logs out all other devices. Then
+    /// continues like [`Self::log_in`].
     ///
     /// # Errors
-    /// As [`Self::start`]. A link that has ended is reported by [`Self::attached`].
+    /// As [`Self::start`]. An expired or used link is reported by [`Self::attached`].
     pub async fn reset_password(
         cluster: &Cluster,
         options: Options,
@@ -80,7 +80,8 @@ impl Chat {
         Self::begin(cluster, options, Reader::Person, Entry::Reset { secret, password }).await
     }
 
-    /// Makes a link with which a user sets a new password. It works once, for a day. Only the owner may.
+    /// Creates a link with which a user sets a new password. It works once and expires after a day.
+    /// Only the owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -99,8 +100,9 @@ impl Chat {
         Ok(told.into_iter().next_back().map(|told| told.resets).unwrap_or_default())
     }
 
-    /// Keeps the account under a name and a password. If it has registered already, this gives it another name, and
-    /// needs its present password. Sessions of the account end, except those that share its file.
+    /// Registers the account with a name and a password. If it is already registered, this renames
+    /// it and requires the current password. The account's sessions end, except those that share
+    /// its file.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -110,7 +112,7 @@ impl Chat {
         self.renewed().await
     }
 
-    /// Sets another password. Sessions of the account end, except those that share its file.
+    /// Changes the password. The account's sessions end, except those that share its file.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -119,7 +121,7 @@ impl Chat {
         self.renewed().await
     }
 
-    /// The devices on which the account is used without its password, the latest first.
+    /// The devices on which the account is logged in, newest first.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -128,7 +130,7 @@ impl Chat {
         told.into_iter().next_back().map(|told| told.devices).ok_or_else(confused)
     }
 
-    /// Takes a device back: it needs the password from then on.
+    /// Revokes a device, which then needs the password to log in again.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,4 @@
-//! How a session begins: as whom, at which server, and with what an earlier one left.
+//! Session setup: the account, the first server, and the outbox that an earlier session left.
 
 use std::time::Duration;
 
@@ -15,19 +15,19 @@ use crate::outbox::{OutboxAt, OutboxError, OutboxFile};
 /// How to attach.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Options {
-    /// Who: finds the account in the state folder, and names a new one (an old one keeps its
-    /// name, see [`Chat::nick`](super::Chat::nick)). With [`IdentityAt::File`] the account takes this name. `None`:
-    /// `$CHATTY_NICK`, else the login name.
+    /// Selects the account in the state folder, and names a new account. An existing one keeps its
+    /// name: see [`Chat::nick`](super::Chat::nick). With [`IdentityAt::File`] the account takes
+    /// this name. Defaults to `$CHATTY_NICK`, then the login name.
     pub nick: Option<String>,
-    /// Where the account is kept.
+    /// Where the account is stored.
     pub identity: IdentityAt,
-    /// Which server to begin with.
+    /// Which server to try first.
     pub start: Start,
-    /// Where what is said waits to be replicated.
+    /// Where sent messages are stored until they are replicated.
     pub outbox: OutboxAt,
-    /// Whether direct messages are shown by this program.
+    /// Whether this program shows direct messages.
     pub direct: Direct,
-    /// How long a call may wait for its answer, fail-overs included.
+    /// The timeout of a call, including failovers.
     pub patience: Duration,
 }
 
@@ -44,37 +44,37 @@ impl Default for Options {
     }
 }
 
-/// Which server to begin with.
+/// Which server to try first.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub enum Start {
-    /// Any.
+    /// Any server.
     #[default]
     Anywhere,
-    /// The one of that name or address, and any when it fails.
+    /// The server with this name or address, then any other if it fails.
     At(String),
-    /// The one of that name or address and no other.
+    /// Only the server with this name or address.
     Only(String),
 }
 
-/// Why there is no session.
+/// Why a session could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
-    /// The server asked for is not known.
+    /// The requested server is unknown.
     #[error(transparent)]
     Cluster(#[from] crate::cluster::ClusterError),
-    /// The account cannot be read or kept.
+    /// The account cannot be read or saved.
     #[error(transparent)]
     Identity(#[from] IdentityError),
     /// The outbox cannot be used.
     #[error(transparent)]
     Outbox(#[from] OutboxError),
-    /// The nick cannot be one.
+    /// The nick is invalid.
     #[error("{0}")]
     Nick(String),
     /// The network cannot be used.
     #[error("{0}")]
     Network(String),
-    /// A server said no for good.
+    /// A server refused the session permanently.
     #[error("{0}")]
     Refused(Failure),
     /// No server answered.
@@ -82,7 +82,7 @@ pub enum ConnectError {
     NoServer(String),
 }
 
-/// What a session begins with.
+/// Everything needed to start a session.
 pub(crate) struct Prepared {
     pub(crate) trust: Trust,
     pub(crate) account: Account,
@@ -90,7 +90,7 @@ pub(crate) struct Prepared {
     pub(crate) outbox: Option<OutboxFile>,
 }
 
-/// Finds the account and its outbox, and says how to begin.
+/// Finds the account and its outbox, and builds the client's configuration.
 pub(crate) async fn prepare(
     cluster: &Cluster,
     options: &Options,
@@ -108,7 +108,7 @@ pub(crate) async fn prepare(
     let mut account = Account::find(cluster, options).await?;
     let timing = Timing {
         patience: options.patience,
-        // One server alone is waited for: ask it more often.
+        // With only one server to wait for, retry more often.
         backoff_max: match &roam {
             Roam::Only(_) => Duration::from_millis(500),
             Roam::Anywhere | Roam::First(_) => Timing::default().backoff_max,
@@ -153,7 +153,7 @@ fn open_outbox(
 /// A seed for [`crate::driver::Driver::new`].
 ///
 /// # Errors
-/// [`ConnectError::Network`] if the system gives no random numbers.
+/// [`ConnectError::Network`] if the system's random number generator fails.
 pub fn seed() -> Result<u64, ConnectError> {
     let mut bytes = [0; 8];
     match SystemRandom::new().fill(&mut bytes) {

@@ -1,4 +1,4 @@
-//! Looking around: the rooms there are, who is in them, and how the cluster does.
+//! Queries for the room list, a room's members and the cluster's status.
 
 use chatty_core::client::{Answer, Ask, Failure};
 use chatty_core::session::{Participant, RoomInfo, Status, check_nick};
@@ -7,7 +7,7 @@ use super::names::check;
 use super::{Chat, confused, invalid};
 
 impl Chat {
-    /// The rooms.
+    /// Lists the rooms.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -30,10 +30,10 @@ impl Chat {
         }
     }
 
-    /// Whose a name is now, and where he is.
+    /// Looks up who currently has a name, and where they are connected.
     ///
     /// # Errors
-    /// See [`Failure`]; a server of the first release refuses the question as invalid.
+    /// See [`Failure`]. A server of the first release rejects the request as invalid.
     pub async fn person(&self, nick: &str) -> Result<Participant, Failure> {
         check_nick(nick).map_err(invalid)?;
         match self.ask(Ask::Who { room: format!("@{nick}") }).await? {
@@ -42,7 +42,7 @@ impl Chat {
         }
     }
 
-    /// What the server sees of the cluster.
+    /// The cluster's status as the current server sees it.
     ///
     /// # Errors
     /// See [`Failure`].

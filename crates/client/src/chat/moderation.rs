@@ -1,4 +1,4 @@
-//! Looking after rooms: who may come in, who writes there, the topic, and how long messages are kept.
+//! Room moderation: who can join and post, the topic, and message retention.
 
 use std::time::Duration;
 
@@ -22,10 +22,10 @@ fn whom(nick: &str) -> Whom {
 }
 
 impl Chat {
-    /// Puts somebody out of a room and keeps him out, for that time or for good.
+    /// Bans a user from a room, for the given time or permanently.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn ban(
         &self,
         room: &str,
@@ -39,28 +39,29 @@ impl Chat {
         self.ask_feature(ban).await.map(drop)
     }
 
-    /// Lifts a ban, so that somebody may come again.
+    /// Lifts a ban, so that the user can join again.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn unban(&self, room: &str, nick: &str) -> Result<(), Failure> {
         let (room, whom) = (self.room_id(room).await?, whom(nick));
         self.ask_feature(Ban { room, whom, sentence: Sentence::Lifted }).await.map(drop)
     }
 
-    /// Makes somebody quiet, so that he can only read in a room, or lets him write again.
+    /// Makes a user read-only in a room, or lets them post again.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn quiet(&self, room: &str, nick: &str, to: Switch) -> Result<(), Failure> {
         let (room, whom) = (self.room_id(room).await?, whom(nick));
         self.ask_feature(Quiet { room, whom, to }).await.map(drop)
     }
 
-    /// Says who may come into a room, who sees it in the list, and who may write. `None` leaves it as it is.
+    /// Sets who can join a room, who sees it in the list, and who can post. `None` leaves a setting
+    /// unchanged.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn set_room(
         &self,
         room: &str,
@@ -72,25 +73,26 @@ impl Chat {
         self.ask_feature(SetRoom { room, door, listing, writers }).await.map(drop)
     }
 
-    /// Lets somebody join a room that is by invitation.
+    /// Allows a user to join a private room.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn let_in(&self, room: &str, nick: &str) -> Result<(), Failure> {
         let (room, whom) = (self.room_id(room).await?, whom(nick));
         self.ask_feature(LetIn { room, whom }).await.map(drop)
     }
 
-    /// Makes a member of a room its founder.
+    /// Transfers a room to one of its members, who becomes its founder.
     ///
     /// # Errors
-    /// See [`Failure`]; only the founder may.
+    /// See [`Failure`]. Only the founder can do this.
     pub async fn make_founder(&self, room: &str, nick: &str) -> Result<(), Failure> {
         let (room, to) = (self.room_id(room).await?, whom(nick));
         self.ask_feature(HandOver { room, to }).await.map(drop)
     }
 
-    /// Makes a room by invitation with these people in it. Returns its name: the given one, or one made of theirs.
+    /// Creates a private room with these users. Returns its name, which is derived from theirs if
+    /// none is given.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -102,7 +104,7 @@ impl Chat {
         }
     }
 
-    /// The topic of a room; with a text, sets it before.
+    /// Returns a room's topic, after setting it if `text` is given.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -115,7 +117,8 @@ impl Chat {
         }
     }
 
-    /// Who set that topic of a room, and when in unix milliseconds; `None` if the room no longer keeps that line.
+    /// Who set this topic, and when, in Unix milliseconds. Returns `None` if the room no longer
+    /// retains that entry.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -131,7 +134,7 @@ impl Chat {
         }
     }
 
-    /// Puts somebody out of a room; he stays out until he joins again.
+    /// Removes a user from a room. They stay out until they join again.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -141,7 +144,7 @@ impl Chat {
         self.ask(Ask::Kick { room, nick, reason }).await.map(drop)
     }
 
-    /// Makes somebody op of a room, or takes it from him.
+    /// Grants or revokes a user's moderator role in a room.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -151,7 +154,7 @@ impl Chat {
         self.ask(Ask::Role { room, nick, rank }).await.map(drop)
     }
 
-    /// Says how long a room's messages are kept.
+    /// Sets how long a room's messages are retained.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,6 +1,7 @@
-//! Rooms by their names: finding one, making one, giving it another name, deleting it. And the name one goes by.
+//! Finding, creating, renaming and deleting rooms, and changing the user's own name.
 //!
-//! Calls about a room that exists also take its id, in the form that [`by_id`](chatty_core::session::by_id) makes.
+//! Calls about an existing room also accept its ID, as formatted by
+//! [`by_id`](chatty_core::session::by_id).
 
 use chatty_core::chat::features::names::{DeleteRoom, FindRoom, MakeRoom, RenameRoom};
 use chatty_core::client::{Answer, Ask, Failure};
@@ -9,13 +10,14 @@ use chatty_core::session::{Code, Named, check_nick, check_room, id_and_name};
 
 use super::{Chat, confused, invalid};
 
-/// Whether that can mean a room: by its name, or by its id with its name.
+/// Checks that the text is a valid room name, alone or with an ID.
 pub(super) fn check(room: &str) -> Result<(), Failure> {
     check_room(id_and_name(room).1).map_err(invalid)
 }
 
 impl Chat {
-    /// The id of the room that a name finds, in any spelling. If there is none, this is an id that no room has.
+    /// The ID of the room with this name, in any spelling. If there is no such room, returns an ID
+    /// that no room has.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -27,36 +29,37 @@ impl Chat {
         match self.ask_feature(FindRoom { name: room.to_owned() }).await {
             Ok(Answer::Rooms(list)) => list.rooms.first().map(|room| room.id).ok_or_else(confused),
             Ok(_) => Err(confused()),
-            // There is none; or the server is of the first release, which has all rooms under these ids.
+            // Either the room doesn't exist, or the server is of the first release, which uses
+            // these IDs for all rooms.
             Err(Failure::Refused(Code::Unknown, _)) => Ok(RoomId::public(room)),
             Err(failure) => Err(failure),
         }
     }
 
-    /// Makes a room, even if the name still finds a room that had it before.
+    /// Creates a room, even if the name still resolves to a room that used to have it.
     ///
     /// # Errors
-    /// See [`Failure`]; there may be a room that is called so.
+    /// See [`Failure`]. The name may be taken.
     pub async fn make_room(&self, room: &str) -> Result<(), Failure> {
         check_room(room).map_err(invalid)?;
         self.ask_feature(MakeRoom { name: room.to_owned() }).await.map(drop)
     }
 
-    /// Gives a room another name. It can still be found by its old ones.
+    /// Renames a room. Its old names still resolve to it.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn rename_room(&self, room: &str, name: &str) -> Result<(), Failure> {
         check_room(name).map_err(invalid)?;
         let room = self.room_id(room).await?;
         self.ask_feature(RenameRoom { room, name: name.to_owned() }).await.map(drop)
     }
 
-    /// Deletes a room with all that was said in it.
+    /// Deletes a room and all its messages.
     ///
     /// # Errors
-    /// See [`Failure`]; only the founder may, and the owner of the cluster if nobody is left in it, and only while all
-    /// servers are linked.
+    /// See [`Failure`]. Only the founder can do this, or the cluster's owner if the room is empty,
+    /// and only while all servers are connected.
     pub async fn delete_room(&self, room: &str) -> Result<(), Failure> {
         let room = match self.room_of_cluster(room).await {
             Some(place) => place.room,
@@ -65,7 +68,7 @@ impl Chat {
         self.ask_feature(DeleteRoom { room }).await.map(drop)
     }
 
-    /// A room's name as its founder wrote it; as given here when there is no such room (yet).
+    /// A room's name as its founder spelled it, or as given here if the room doesn't exist.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -73,7 +76,7 @@ impl Chat {
         Ok(self.find_room(room).await?.unwrap_or_else(|| id_and_name(room).1.to_owned()))
     }
 
-    /// A room's name as its founder wrote it; `None` when there is no such room (yet).
+    /// A room's name as its founder spelled it, or `None` if the room doesn't exist.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -87,7 +90,7 @@ impl Chat {
         }
     }
 
-    /// Changes the account's name. The answer says what the name is now.
+    /// Changes the account's name. The answer contains the resulting name.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -106,7 +109,7 @@ mod tests {
     use chatty_core::session::by_id;
 
     #[test]
-    fn a_room_is_meant_by_its_name_or_by_its_id_with_it() {
+    fn room_is_given_by_name_or_by_id_and_name() {
         for (name, is_one) in [("tea", true), ("#tea", false)] {
             let said = [name.to_owned(), by_id(RoomId::new(7), name)];
             assert_eq!(said.map(|room| check(&room).is_ok()), [is_one; 2], "{name}");

@@ -1,4 +1,4 @@
-//! What is about the whole cluster: who owns it, who is invited to it, who is in it.
+//! Cluster administration: ownership, invitations and accounts.
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::{
@@ -19,7 +19,7 @@ use super::names::check;
 use super::{Chat, confused};
 
 impl Chat {
-    /// Becomes the owner of the cluster by a link that nobody has opened before. Without an account, begin with
+    /// Claims ownership of the cluster with an unused link. Without an account, start with
     /// [`Self::start_invited`].
     ///
     /// # Errors
@@ -28,8 +28,8 @@ impl Chat {
         self.ask_feature(Own { secret }).await.map(drop)
     }
 
-    /// Makes links that let this many people into the cluster until that time (unix milliseconds), and into a room if
-    /// one is named.
+    /// Creates links that admit up to `people` users to the cluster, and to a room if one is given.
+    /// They expire at `until_ms`, in Unix milliseconds.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -43,7 +43,7 @@ impl Chat {
         Ok(InvitationIs { secret: created.secret, links: created.links })
     }
 
-    /// Uses an invitation. Returns the room that it leads to, if it leads to one. Without an account, begin with
+    /// Accepts an invitation. Returns its room, if it has one. Without an account, start with
     /// [`Self::start_invited`].
     ///
     /// # Errors
@@ -55,7 +55,7 @@ impl Chat {
         }
     }
 
-    /// Everybody who has an account, for the owner of the cluster.
+    /// Lists all accounts. Only the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -65,7 +65,7 @@ impl Chat {
         self.whole_list(first, |told| told.people, behind).await
     }
 
-    /// All rooms, for the owner of the cluster.
+    /// Lists all rooms. Only the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -75,8 +75,8 @@ impl Chat {
         self.whole_list(first, |told| told.rooms, behind).await
     }
 
-    /// A list that servers tell in pieces: `read` takes the entries out of one, and `behind` asks for those after the
-    /// last.
+    /// Fetches a paginated list. `read` extracts the entries of one page, and `behind` builds the
+    /// request for the next.
     async fn whole_list<T>(
         &self,
         first: PeopleOfCluster,
@@ -95,7 +95,7 @@ impl Chat {
         }
     }
 
-    /// Shuts somebody out of the cluster, or lets him in again. For its owner.
+    /// Suspends a user or lifts a suspension. Only the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -104,7 +104,7 @@ impl Chat {
         self.ask_feature(Suspend { account, term, reason }).await.map(drop)
     }
 
-    /// Frees the name of a guest who is not here. For the cluster's owner.
+    /// Releases the name of an offline guest. Only the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -113,7 +113,8 @@ impl Chat {
         self.ask_feature(FreeName { account }).await.map(drop)
     }
 
-    /// Gives somebody a rank in a room whose ops are gone, or for the cluster: see [`Appoint`]. For the cluster's owner.
+    /// Assigns a role in a room that has no moderators left, or in the cluster: see [`Appoint`].
+    /// Only the cluster's owner can do this.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -126,12 +127,14 @@ impl Chat {
         self.ask_feature(Appoint { room, account, rank }).await.map(drop)
     }
 
-    /// The room that is called so, as the owner of the cluster sees it in the list of all. `None` for everybody else.
+    /// Finds a room by name in the owner's list of all rooms. Returns `None` for anyone but the
+    /// owner.
     pub async fn room_of_cluster(&self, name: &str) -> Option<Place> {
         self.place_called(name).await.ok().flatten()
     }
 
-    /// The room of that name, even one that the owner cannot find otherwise: nobody may be left to let him in.
+    /// Resolves a room name, even if the room is hidden from the owner. There may be nobody left to
+    /// admit them.
     async fn any_room(&self, name: &str) -> Result<RoomId, Failure> {
         check(name)?;
         match self.place_called(name).await? {
@@ -145,7 +148,7 @@ impl Chat {
         Ok(rooms.into_iter().find(|room| fold(&room.name) == fold(name)))
     }
 
-    /// Who goes by a name, also by one with a mark that tells him from somebody else.
+    /// Resolves a name to an account. The name may include a disambiguating suffix.
     pub(super) async fn account_of(&self, nick: &str) -> Result<AccountId, Failure> {
         match self.ask(Ask::Who { room: format!("@{nick}") }).await? {
             Answer::Who(who) => who.people.first().map(|who| who.account).ok_or_else(confused),

@@ -1,4 +1,4 @@
-//! Pinned lines of a room.
+//! A room's pinned messages.
 
 use chatty_core::chat::features::pins::{Pin, Pins, Place};
 use chatty_core::client::{Answer, Failure};
@@ -9,15 +9,16 @@ use chatty_core::time::{Hlc, Key};
 use super::{Chat, confused};
 use crate::view::Message;
 
-/// A server takes most lines within this time after they got their id. Lines written without a server come later.
+/// Most messages reach a server within this time of getting their ID. Messages written offline
+/// arrive later.
 const SAID_WITHIN_MS: u64 = 60_000;
-/// Most pages read to find a line that came later.
+/// The maximum number of pages to search for a message that arrived later.
 const PAGES_MAX: usize = 20;
-/// Clocks of servers differ by less than this.
+/// The maximum clock skew between servers.
 const SKEW_MAX_MS: u64 = 10_000;
 
 impl Chat {
-    /// The pinned lines of a room, oldest first.
+    /// The pinned messages of a room, oldest first.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -32,19 +33,19 @@ impl Chat {
         Ok(page.lines.iter().filter_map(read).collect())
     }
 
-    /// Pins a line of a room, for everybody there to see.
+    /// Pins a message for everyone in the room.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn pin(&self, room: &str, line: Mid) -> Result<(), Failure> {
         let author = self.line(room, line).await?.event.actor;
         self.place(room, (author, line), Place::Up).await
     }
 
-    /// Takes a pinned line down.
+    /// Unpins a message.
     ///
     /// # Errors
-    /// See [`Failure`]; only ops may.
+    /// See [`Failure`]. Only moderators can do this.
     pub async fn unpin(&self, room: &str, line: Mid) -> Result<(), Failure> {
         let pinned = self.pins(room).await?.into_iter().find(|message| message.mid == line);
         let Some(pinned) = pinned else {
@@ -66,7 +67,8 @@ impl Chat {
         self.ask_feature(Pin { room, author, line, place }).await.map(drop)
     }
 
-    /// Looks for a line by its id, first where most are found: shortly after the time in its id.
+    /// Finds a message by its ID. The search starts shortly after the time in the ID, where most
+    /// messages are.
     async fn line(&self, room: &str, mid: Mid) -> Result<Line, Failure> {
         let key = |ms| Key { hlc: Hlc::at_ms(ms), origin: Origin::new(0), seq: 0 };
         let soon = key(mid.unix_ms().saturating_add(SAID_WITHIN_MS));

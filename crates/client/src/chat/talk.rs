@@ -1,4 +1,4 @@
-//! Being in rooms, saying something there or to one person, and reading what was said.
+//! Joining and leaving rooms, sending messages, and reading history.
 
 use std::collections::BTreeSet;
 
@@ -20,14 +20,14 @@ use crate::view::Message;
 pub struct History {
     /// Oldest first.
     pub messages: Vec<Message>,
-    /// Whether this is all that any server of the cluster had on its disk some seconds ago.
+    /// Whether this includes everything that any server had on disk a few seconds ago.
     pub complete: bool,
-    /// Servers that it cannot reach.
+    /// The servers that the answering server cannot reach.
     pub unreachable: Vec<Slot>,
 }
 
 impl Chat {
-    /// Joins a room for good, and returns this many of its last lines.
+    /// Joins a room as a member, and returns its `last` most recent entries.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -35,7 +35,7 @@ impl Chat {
         self.open(room, last, Mode::Join).await
     }
 
-    /// Takes part in a room while this session lasts.
+    /// Watches a room for the duration of this session.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -52,7 +52,7 @@ impl Chat {
         }
     }
 
-    /// Leaves a room for good.
+    /// Leaves a room, which ends the membership.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -61,7 +61,8 @@ impl Chat {
         self.ask(Ask::Close { room: room.to_owned(), mode: CloseMode::Leave }).await.map(drop)
     }
 
-    /// Says something in a room; returns once it is replicated, or stored when that takes long.
+    /// Sends a message to a room. Returns once it is replicated, or once it is stored if
+    /// replication is slow.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -70,7 +71,7 @@ impl Chat {
         self.say(Target::Room(room.to_owned()), text, Level::Replicated).await
     }
 
-    /// Says something to one person; as [`Self::send`].
+    /// Sends a direct message. Returns like [`Self::send`].
     ///
     /// # Errors
     /// See [`Failure`].
@@ -78,7 +79,7 @@ impl Chat {
         self.say(Target::Nick(nick.to_owned()), text, Level::Replicated).await
     }
 
-    /// Says something; returns once it has reached `level`, or stored when that takes long.
+    /// Sends a message. Returns once it has reached `level`, or once it is stored if that is slow.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -109,7 +110,7 @@ impl Chat {
         reply: Option<oneshot::Sender<Result<MessageState, Failure>>>,
     ) -> Result<Ticket, Failure> {
         check_text(text).map_err(invalid)?;
-        // Given back when the message is answered.
+        // The permit is returned when the message is answered.
         self.window.acquire().await.map_err(|_| Failure::Ended)?.forget();
         let (ticket, text) = (self.ticket(), text.to_owned());
         let call = Call::Send { ticket, to, text, level, reply };
@@ -117,7 +118,8 @@ impl Chat {
         Ok(ticket)
     }
 
-    /// The last `last` messages of a room or a conversation; as many pages as that takes.
+    /// The `last` most recent messages of a room or direct conversation, fetched in as many pages
+    /// as needed.
     ///
     /// # Errors
     /// See [`Failure`].
@@ -142,7 +144,7 @@ impl Chat {
             before = page.lines.first().map(|line| line.key());
             let me = self.state.borrow().account.unwrap_or_default();
             for line in page.lines.iter().rev() {
-                // A message may have moved to an older place between two pages.
+                // A message may have moved to an earlier position between two pages.
                 if left > 0
                     && let Some(message) = Message::of(line, false, room.as_deref(), me)
                     && seen.insert((message.account, message.mid))
@@ -170,8 +172,9 @@ impl Chat {
         }
     }
 
-    /// Says that messages have been shown. Direct ones then wait for nobody, or for the person alone if this is a
-    /// program ([`Self::start_unattended`]). In a room, all up to there counts as read if a person was shown it.
+    /// Marks messages as shown. Direct messages are then no longer pending, or pending only for the
+    /// user if this is a program ([`Self::start_unattended`]). In a room, everything up to the mark
+    /// counts as read if a user saw it.
     ///
     /// # Errors
     /// See [`Failure`].

@@ -1,4 +1,4 @@
-//! The task that owns a session's driver: calls in, answers and events out.
+//! The task that owns a session's driver. It receives calls and produces answers and events.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -16,16 +16,16 @@ use super::removals::Removals;
 use crate::driver::Driver;
 use crate::view::Event;
 
-/// The most events that wait for a program to take them. Beyond that, the client stops reading (and the server says
-/// what it left out), unless a call waits for its answer.
+/// The maximum number of events queued for the program. At this limit the client stops reading,
+/// unless a call awaits its answer, and the server later reports the gap.
 const EVENTS_MAX: usize = 8192;
 
-/// What is asked of a driver.
+/// Submits a request to the driver.
 type Asking = Box<dyn FnOnce(&mut Driver) + Send>;
-/// What is done with its answer, or its failure.
+/// Handles the request's success or failure.
 type Answered = Box<dyn FnOnce(&mut Driver, Option<Failure>) + Send>;
 
-/// What a session is asked by its program.
+/// A call from the program to its session.
 pub(super) enum Call {
     Send {
         ticket: Ticket,
@@ -39,21 +39,21 @@ pub(super) enum Call {
         ask: Ask,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
-    /// Asks a feature something, under that ticket.
+    /// A feature request with this ticket.
     Feature {
         ticket: Ticket,
         ask: Asking,
         reply: oneshot::Sender<Result<Answer, Failure>>,
     },
-    /// The same where the answer is what was told.
+    /// A feature request whose result is the updates that the server sends for it.
     Told {
         ticket: Ticket,
         ask: Asking,
         done: Answered,
     },
-    /// The account has another password: older tokens are worth nothing.
+    /// The password has changed, so older tokens are invalid.
     Renewed,
-    /// The servers' clock now.
+    /// Asks for the servers' current time.
     Clock(oneshot::Sender<u64>),
     Detach(oneshot::Sender<()>),
 }
@@ -63,7 +63,7 @@ pub(super) struct Task {
     driver: Driver,
     account: Account,
     state: watch::Sender<State>,
-    /// Why messages were refused that the program is told of.
+    /// The reasons for the refusals that were reported to the program.
     refusals: watch::Sender<Refusals>,
     removals: watch::Sender<Removals>,
     window: Arc<Semaphore>,
@@ -72,12 +72,12 @@ pub(super) struct Task {
     asks: BTreeMap<Ticket, oneshot::Sender<Result<Answer, Failure>>>,
     telling: BTreeMap<Ticket, Answered>,
     sends: BTreeMap<Ticket, oneshot::Sender<Result<MessageState, Failure>>>,
-    /// Messages that hold a place in the window.
+    /// Messages that hold a permit of the send window.
     unanswered: BTreeSet<Ticket>,
     goodbyes: Vec<oneshot::Sender<()>>,
 }
 
-/// Whether the task goes on.
+/// Whether the task continues.
 #[derive(PartialEq, Eq)]
 enum Flow {
     On,
@@ -157,7 +157,7 @@ impl Task {
         self.window.close();
         self.driver.settle(Duration::from_millis(200)).await;
         for done in self.goodbyes {
-            // An error means that nobody waits any more.
+            // An error means that the caller has stopped waiting.
             let _ = done.send(());
         }
         for event in self.waiting {
@@ -170,7 +170,7 @@ impl Task {
     fn save(&mut self) {
         if let Err(error) = self.account.save(self.driver.client()) {
             self.waiting.push_back(Event::Notice(error.to_string()));
-            // Said once.
+            // Report the error only once.
             self.account.give_up();
         }
     }
@@ -268,7 +268,7 @@ impl Task {
         flow
     }
 
-    /// A message has its answer: its place in the window is free.
+    /// Frees an answered message's slot in the send window.
     fn answered(&mut self, ticket: Ticket) {
         if self.unanswered.remove(&ticket) {
             self.window.add_permits(1);
@@ -291,7 +291,7 @@ impl Task {
                     state.account = Some(*account);
                     state.nick.clone_from(nick);
                     state.servers = servers;
-                    // One may be attached to a server that takes no messages.
+                    // The client may be attached to a server that accepts no messages.
                     state.troubles.retain(|(_, why)| matches!(why, LostWhy::Unable(..)));
                 });
                 self.save();

@@ -1,4 +1,4 @@
-//! Questions whose answers are facts: see [`Tell`].
+//! Requests that are answered with updates: see [`Tell`].
 
 use chatty_core::chat::features::{Feature, Tell};
 use chatty_core::client::Failure;
@@ -9,7 +9,7 @@ use super::task::Call;
 use crate::driver::Driver;
 
 impl Chat {
-    /// Asks a feature something; gives what it told until that was done.
+    /// Sends a feature request and returns the updates that arrived before it completed.
     pub(super) async fn ask_told<F, T>(&self, feature: F) -> Result<Vec<T>, Failure>
     where
         F: Feature + Send + 'static,

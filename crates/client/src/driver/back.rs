@@ -1,7 +1,7 @@
-//! The way back to QUIC for a client that talks over TCP.
+//! Moves a client that fell back to TCP back to QUIC.
 //!
-//! Every minute a handshake is tried beside the session. A connection that comes of it waits for the machine to
-//! take it up at a quiet moment: see `chatty_core::client::Input::Better`.
+//! Every minute, a handshake is attempted alongside the session. A successful connection waits for
+//! the state machine to adopt it when idle: see `chatty_core::client::Input::Better`.
 
 use std::pin::Pin;
 use std::time::{Duration, Instant};
@@ -10,24 +10,25 @@ use super::dial::{NoLink, Whom, reach};
 use super::link::Quic;
 use crate::chat::seed;
 
-/// Between two tries. It doubles each time that a client changes over, so that one whose network breaks off
-/// every UDP connection soon stays with TCP…
+/// The interval between attempts. It doubles with each switch, so that a client whose network drops
+/// every UDP connection soon stays on TCP.
 const PAUSE: Duration = Duration::from_mins(1);
-/// … up to this.
+/// The maximum interval between attempts.
 const PAUSE_MAX: Duration = Duration::from_hours(1);
-/// A connection waits this long for a quiet moment. A server closes one on which nobody talks after ten seconds.
+/// How long a connection waits for the session to be idle. A server closes an unused connection
+/// after ten seconds.
 const READY_MAX: Duration = Duration::from_secs(8);
 
-/// See the module.
+/// The state of the attempts to return to QUIC.
 pub(super) struct Back {
-    /// Whom the client talks to over TCP.
+    /// The server to which the client is connected over TCP.
     whom: Option<Whom>,
     pub(super) pause: Duration,
     stage: Stage,
 }
 
 enum Stage {
-    /// The next try is then.
+    /// Waiting until the next attempt.
     Later(Instant),
     Trying(Pin<Box<dyn Future<Output = Result<Quic, NoLink>> + Send>>),
     /// Connected, and kept until then.
@@ -35,7 +36,8 @@ enum Stage {
 }
 
 impl Stage {
-    /// More or less after that pause: clients that lost UDP together do not all come back together.
+    /// Waits for `pause` with jitter, so that clients that lost UDP together don't all return
+    /// together.
     fn after(pause: Duration) -> Self {
         let part = u32::try_from(seed().unwrap_or_default() % 1000).unwrap_or_default();
         Self::Later(Instant::now() + pause * 3 / 4 + pause * part / 2000)
@@ -47,13 +49,13 @@ impl Back {
         Self { whom: None, pause: PAUSE, stage: Stage::Later(Instant::now()) }
     }
 
-    /// The client talks to that server over TCP from now on.
+    /// Starts the attempts, because the client is now connected to this server over TCP.
     pub(super) fn seek(&mut self, whom: Whom) {
         self.whom = Some(whom);
         self.stage = Stage::after(self.pause);
     }
 
-    /// Waits until a connection is ready; see [`Self::is_ready`]. Cancelling loses nothing.
+    /// Waits until a connection is ready: see [`Self::is_ready`]. Cancel-safe.
     pub(super) async fn found(&mut self) {
         let Some(whom) = &self.whom else { return std::future::pending().await };
         loop {
@@ -78,12 +80,13 @@ impl Back {
         }
     }
 
-    /// Whether a dial of the same server would take up a connection that lives.
+    /// Whether a dial to the same server would get a live connection.
     pub(super) fn is_ready(&self) -> bool {
         matches!(&self.stage, Stage::Ready(quic, _) if quic.connection.close_reason().is_none())
     }
 
-    /// The session is over, and that server is dialled: gives the connection to it, if one is ready.
+    /// Called when the session has ended and `addr` is dialled. Returns the connection to it, if
+    /// one is ready.
     pub(super) fn take(&mut self, addr: &str) -> Option<Quic> {
         let whom = self.whom.take()?;
         let stage = std::mem::replace(&mut self.stage, Stage::Later(Instant::now()));

@@ -1,8 +1,8 @@
-//! A dial: over QUIC at once, and over TCP where that brings no answer.
+//! Dials a server over QUIC first, and over TCP if there is no answer.
 //!
-//! Many networks let no UDP through, and some of them nothing but port 443. So the server's own port is tried, then
-//! those that it told of, then 443. What answers first is kept. A server that has answered over QUIC, whatever it said,
-//! is not asked again over TCP.
+//! Many networks block UDP, and some allow only port 443. So TCP tries the server's own port, then
+//! the ports that it announced, then 443. The first to answer wins. A server that has given any
+//! answer over QUIC is not tried over TCP.
 
 use std::time::Duration;
 
@@ -16,34 +16,34 @@ use super::Sockets;
 use super::door::Opening;
 use super::link::{Link, Quic};
 
-/// A dial is given up by the machine; this only keeps a forgotten one from staying.
+/// The state machine times out dials itself. This only cleans up forgotten ones.
 const DIAL_MAX: Duration = Duration::from_secs(15);
-/// QUIC has this long before TCP is tried, too.
+/// How long to wait for QUIC before also trying TCP.
 pub(super) const HEAD_START: Duration = Duration::from_secs(1);
-/// The same where the last server was reached over TCP: most likely no UDP passes here.
+/// The head start if the last server was reached over TCP, which suggests that UDP is blocked.
 pub(super) const HEAD_START_OVER_TCP: Duration = Duration::from_millis(100);
-/// The port that the server is known by has this long before port 443 is tried, too.
+/// How long to wait for the server's own port before also trying port 443.
 const HTTPS_AFTER: Duration = Duration::from_secs(2);
 
-/// A server, and what it takes to dial it.
+/// A server, and everything needed to dial it.
 #[derive(Clone)]
 pub(super) struct Whom {
     pub(super) sockets: Sockets,
     pub(super) trust: Trust,
     /// host:port.
     pub(super) addr: String,
-    /// Where else it listens over TCP, as far as it has told: each is host:port.
+    /// The other TCP listeners that it has announced, as host:port.
     pub(super) listeners: Vec<String>,
 }
 
-/// Why a dial brought no connection.
+/// Why a dial failed.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum NoLink {
-    /// Somebody answered who is not of this cluster.
+    /// The peer does not belong to this cluster.
     Stranger(String),
-    /// The server answered, and is not to be had now.
+    /// The server answered but is currently unavailable.
     Refused(String),
-    /// Nothing came of it: another way may bring more.
+    /// There was no answer. Another transport may work.
     Silent(String),
 }
 
@@ -69,7 +69,7 @@ impl From<DialError> for NoLink {
     }
 }
 
-/// Dials a server by all ways there are. Whoever measures with shared sockets measures QUIC.
+/// Dials a server over all transports. Benchmarks with shared sockets use only QUIC.
 pub(super) async fn dial(
     whom: Whom,
     conn: Conn,
@@ -83,13 +83,13 @@ pub(super) async fn dial(
     first(quic, first(named, https, HTTPS_AFTER), head_start).await
 }
 
-/// Waits for a door of the program's own.
+/// Waits for a custom transport to connect.
 pub(super) async fn by_door(conn: Conn, opening: Opening) -> Result<Box<Link>, NoLink> {
     let streams = opening.await.map_err(NoLink::Silent)?;
     Ok(Box::new(Link::by_door(conn, streams)))
 }
 
-/// A handshake over QUIC.
+/// Performs the QUIC handshake.
 pub(super) async fn reach(whom: &Whom) -> Result<Quic, NoLink> {
     let endpoint = match &whom.sockets {
         // A machine without UDP may have TCP.
@@ -100,14 +100,14 @@ pub(super) async fn reach(whom: &Whom) -> Result<Quic, NoLink> {
     Ok(Quic::new(endpoint, addr, connection))
 }
 
-/// Opens the stream on which a client talks.
+/// Opens the session's stream.
 pub(super) async fn open(conn: Conn, quic: Quic) -> Result<Box<Link>, NoLink> {
     let opened = quic.connection.open_bi().await;
     let streams = opened.map_err(|error| NoLink::Refused(error.to_string()))?;
     Ok(Box::new(Link::over_quic(conn, quic, streams)))
 }
 
-/// Who answers there may be anybody, as a proxy of the network: it says nothing about the server.
+/// Anything may answer on TCP, such as a proxy, so a failure says nothing about the server.
 async fn over_tcp(whom: &Whom, conn: Conn, port: Port) -> Result<Box<Link>, NoLink> {
     let others: &[String] = match port {
         Port::Named => &whom.listeners,
@@ -118,15 +118,16 @@ async fn over_tcp(whom: &Whom, conn: Conn, port: Port) -> Result<Box<Link>, NoLi
     Ok(Box::new(Link::over_tcp(conn, whom.addr.clone(), halves)))
 }
 
-/// Whichever of two ways to one server connects first. The second begins when the first was silent to its end,
-/// or has had its head start; if neither connects, the first says why.
+/// Returns whichever of two attempts connects first. The second starts when the first has failed
+/// without an answer or has had its head start. If neither connects, the first one's error is
+/// returned.
 async fn first<T>(
     one: impl Future<Output = Result<T, NoLink>>,
     other: impl Future<Output = Result<T, NoLink>>,
     head_start: Duration,
 ) -> Result<T, NoLink> {
     let is_over = Notify::new();
-    // An error ends both: here that is whatever settles the matter.
+    // `try_join!` stops at the first `Err`, so `Err` here carries any final result.
     let one = async {
         match one.await {
             Err(NoLink::Silent(why)) => {
@@ -137,7 +138,7 @@ async fn first<T>(
         }
     };
     let other = async {
-        // Either way it is time.
+        // Start on either the notification or the timeout.
         let _ = timeout(head_start, is_over.notified()).await;
         match other.await {
             Ok(reached) => Err(Ok::<T, NoLink>(reached)),
@@ -163,14 +164,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_second_way_is_tried_when_the_first_was_silent_or_takes_too_long() {
+    async fn fallback_starts_when_first_attempt_is_silent_or_slow() {
         assert_eq!(first(ready(Ok(1)), ready(Ok(2)), Duration::ZERO).await, Ok(1));
         assert_eq!(first(ready(silent("one")), ready(Ok(2)), HOUR).await, Ok(2));
         assert_eq!(first(pending(), ready(Ok(2)), Duration::ZERO).await, Ok(2));
     }
 
     #[tokio::test]
-    async fn of_two_silent_ways_the_first_says_why_and_an_answer_settles_the_matter() {
+    async fn first_error_is_reported_and_any_answer_is_final() {
         let why = first(ready(silent("one")), ready(silent("other")), HOUR).await;
         assert_eq!(why, silent("one"));
         let answers: [fn(String) -> NoLink; 2] = [NoLink::Refused, NoLink::Stranger];

@@ -1,11 +1,12 @@
-//! Writes notes down, a batch at a time: while one is on its way to the disk, the next one builds.
+//! Writes journal records to the outbox in batches. The next batch accumulates while one is being
+//! written.
 
 use chatty_core::client::Note;
 use tokio::task::JoinHandle;
 
 use crate::outbox::OutboxFile;
 
-/// See the module.
+/// The outbox file and the records that are waiting to be written to it.
 pub(super) struct Keeper {
     /// The file, unless it is being written.
     file: Option<OutboxFile>,
@@ -25,14 +26,14 @@ impl Keeper {
         Self { file: Some(file), writing: None, notes: Vec::new(), upto: 0 }
     }
 
-    /// Writes a batch down, now or with the next ones.
+    /// Writes a batch, now or together with the following ones.
     pub(super) fn keep(&mut self, batch: u64, notes: Vec<Note>) {
         self.notes.extend(notes);
         self.upto = batch;
         self.begin();
     }
 
-    /// Writes what waits, unless something is being written.
+    /// Starts writing the queued records, unless a write is in progress.
     pub(super) fn begin(&mut self) {
         if self.notes.is_empty() {
             return;
@@ -47,7 +48,7 @@ impl Keeper {
         }
     }
 
-    /// Writes all that waits. That it cannot be was told, or is a pity.
+    /// Writes all queued records. An error has either been reported already or is ignored.
     pub(super) async fn finish(mut self) {
         self.begin();
         while self.writing.is_some() && self.written().await.is_ok() {
@@ -55,7 +56,7 @@ impl Keeper {
         }
     }
 
-    /// Waits for the batch that is being written. Cancelling loses nothing.
+    /// Waits for the write in progress. Cancel-safe.
     pub(super) async fn written(&mut self) -> Result<u64, String> {
         let Some(writing) = &mut self.writing else { return std::future::pending().await };
         let done = (&mut writing.done).await;

@@ -1,7 +1,8 @@
-//! A connection to a server, over QUIC or TCP, and what it tells of the server beside whole items.
+//! A QUIC or TCP connection to a server, and the liveness signals that it gives besides complete
+//! items.
 //!
-//! Over QUIC every packet is acknowledged, and a canary finds out whether the process is there. Over TCP a
-//! killed process ends the connection by itself; that the server lives is seen by what moves.
+//! Over QUIC, every packet is acknowledged and a canary detects a dead process. Over TCP, killing
+//! the process closes the connection, and any data transfer shows that the server is alive.
 
 use std::io;
 use std::net::SocketAddr;
@@ -21,18 +22,18 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::door::Streams;
 
-/// Silence on both sides after which a byte is sent. With the probe of 60 ms and a dial of some ten,
-/// an idle client of a killed server is talking again within 200 ms.
+/// The idle time after which a canary byte is sent. With a 60 ms probe and a dial of about 10 ms,
+/// an idle client of a killed server is reconnected within 200 ms.
 const CANARY_EVERY: Duration = Duration::from_millis(110);
 
-/// What a server sends.
+/// The stream from a server.
 pub(super) type Incoming = Box<dyn AsyncRead + Send + Unpin>;
 
-/// What goes to a server.
+/// The stream to a server.
 pub(super) enum Outgoing {
     Quic(SendStream),
     Tcp(tcp::Outgoing),
-    /// By a door of the program's own.
+    /// A custom transport.
     Own(Flushed<Box<dyn AsyncWrite + Send + Unpin>>),
 }
 
@@ -48,7 +49,7 @@ impl Outlet for Outgoing {
     }
 }
 
-/// See the module.
+/// An open connection to a server.
 pub(super) struct Link {
     pub(super) conn: Conn,
     pub(super) reader: FrameReader<Incoming>,
@@ -56,7 +57,7 @@ pub(super) struct Link {
     pub(super) way: Way,
 }
 
-/// Which way a connection goes.
+/// The transport of a connection.
 pub(super) enum Way {
     Quic(Quic),
     Tcp(Tcp),
@@ -69,7 +70,7 @@ pub(super) struct Quic {
     hints: Hints,
     addr: SocketAddr,
     canary_at: Instant,
-    /// The round trip as it was estimated when it was last looked at.
+    /// The round-trip estimate at the last check.
     rtt: Duration,
 }
 
@@ -85,21 +86,21 @@ impl Quic {
         }
     }
 
-    /// Whether a packet of ours was acknowledged since the last look: only that changes the estimate,
-    /// and it needs none of the server's queues.
+    /// Whether one of our packets was acknowledged since the last check. Only an acknowledgement
+    /// changes the estimate, and it bypasses the server's queues.
     fn was_acknowledged(&mut self) -> bool {
         let rtt = self.connection.rtt();
         std::mem::replace(&mut self.rtt, rtt) != rtt
     }
 }
 
-/// A connection over TCP, or over something like it.
+/// A connection over TCP or a similar transport.
 pub(super) struct Tcp {
-    /// host:port, as it was dialled; `None` by a door of the program's own, from which nobody goes back to QUIC.
+    /// The dialled host:port. `None` for a custom transport, which is never upgraded to QUIC.
     pub(super) addr: Option<String>,
-    /// Bytes of a frame that had come when it was last looked at.
+    /// How many bytes of a partial frame had arrived at the last check.
     begun: usize,
-    /// How much had left then, if more had to wait.
+    /// How many bytes had been sent at the last check, if more were waiting.
     stuck_at: Option<u64>,
 }
 
@@ -111,7 +112,7 @@ impl Way {
         }
     }
 
-    /// Something else was sent or has come: no canary is needed for now.
+    /// Delays the next canary, because other data was sent or received.
     pub(super) fn put_canary_off(&mut self) {
         if let Self::Quic(quic) = self {
             quic.canary_at = Instant::now() + CANARY_EVERY;
@@ -121,12 +122,13 @@ impl Way {
     pub(super) fn send_canary(&mut self) {
         self.put_canary_off();
         if let Self::Quic(quic) = self {
-            // A full socket buffer means that other packets are under way: they do as well.
+            // A full socket buffer means that other packets are in flight, and they serve as
+            // canaries.
             let _ = quic.endpoint.canary(quic.addr);
         }
     }
 
-    /// Waits until the kernel says that nothing listens there any more. Cancelling loses nothing.
+    /// Waits until the kernel reports that the server's port is closed. Cancel-safe.
     pub(super) async fn hint(&mut self) {
         if let Self::Quic(quic) = self {
             while let Some(addr) = quic.hints.next().await {
@@ -172,7 +174,7 @@ impl Link {
         }
     }
 
-    /// What has shown since the last look that the server is there, beside whole items.
+    /// Any evidence since the last check that the server is alive, other than complete items.
     pub(super) fn sign_of_life(&mut self) -> Option<Input> {
         let conn = self.conn;
         match &mut self.way {
@@ -185,8 +187,9 @@ impl Link {
                     Outgoing::Own(stream) => stream.passed(),
                     Outgoing::Quic(_) => 0,
                 };
-                // The system takes what it has room for whether anybody is there or not. Where something had
-                // to wait and has left, the other side has taken what was before it.
+                // The kernel accepts data while it has buffer space, even if the peer is dead. But
+                // if blocked data has since been sent, the peer must have received what came before
+                // it.
                 let stuck_at = (self.writer.waiting() > 0).then_some(left);
                 let before = std::mem::replace(&mut tcp.stuck_at, stuck_at);
                 let has_left = before.is_some_and(|before| before != left);
@@ -199,7 +202,7 @@ impl Link {
         }
     }
 
-    /// Why nothing more comes, in words.
+    /// Describes why the connection ended.
     pub(super) fn end_in_words(&self, last: Result<Option<RawFrame>, FrameError>) -> String {
         let reason = match &self.way {
             Way::Quic(quic) => quic.connection.close_reason(),
@@ -208,7 +211,7 @@ impl Link {
         match (reason, last) {
             (Some(ConnectionError::TimedOut), _) => "the server stopped responding".into(),
             (Some(reason), Err(_)) => reason.to_string(),
-            // Without a goodbye.
+            // The connection was not closed cleanly.
             (None, Err(FrameError::Io(error))) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 "the connection was closed".into()
             }
@@ -217,7 +220,8 @@ impl Link {
         }
     }
 
-    /// Says goodbye. Over QUIC it takes a while to leave: the endpoint knows when it has.
+    /// Closes the connection. Over QUIC the close frame takes a while to send, so the endpoint is
+    /// returned to wait on.
     pub(super) fn close(self, why: &str) -> Option<Endpoint> {
         let Self { way, writer, .. } = self;
         match way {

@@ -1,6 +1,7 @@
-//! Where servers listen over TCP beside the ports that are tried anyway.
+//! The servers' additional TCP listeners, besides the ports that are always tried.
 //!
-//! They tell whoever attaches. It is kept beside the account: where no UDP passes, a new process has nobody to ask.
+//! Servers announce them on attach. They are cached next to the account, because a new process
+//! cannot ask where UDP is blocked.
 
 use std::path::PathBuf;
 
@@ -10,10 +11,10 @@ use chatty_core::session::Item;
 
 use crate::own_files;
 
-/// Most servers remembered. Beyond, all are forgotten but those that were told last.
+/// The maximum number of cached servers. Beyond it, only the latest announcement is kept.
 const SERVERS_MAX: usize = 256;
 
-/// See the module.
+/// The cache of announced TCP listeners.
 #[derive(Default)]
 pub(super) struct Listeners {
     known: OverTcp,
@@ -21,18 +22,18 @@ pub(super) struct Listeners {
 }
 
 impl Listeners {
-    /// Those that an earlier process kept in this file.
+    /// Loads the listeners that an earlier process saved in this file.
     pub(super) fn kept_in(file: PathBuf) -> Self {
         let kept = std::fs::read(&file).ok().and_then(|kept| serde_json::from_slice(&kept).ok());
         Self { known: kept.unwrap_or_default(), file: Some(file) }
     }
 
-    /// Where else the server listens that is known at that address.
+    /// The additional listeners of the server with this address.
     pub(super) fn of(&self, addr: &str) -> Vec<String> {
         self.known.servers.get(addr).cloned().unwrap_or_default()
     }
 
-    /// Takes in an item if it tells of listeners, and says whether it did.
+    /// Handles an item if it announces listeners, and returns whether it did.
     pub(super) fn hear(&mut self, item: &Item) -> bool {
         let Item::Fact(fact) = item else { return false };
         let Some(told) = OverTcp::read(fact) else { return false };
@@ -46,7 +47,7 @@ impl Listeners {
         true
     }
 
-    /// Where that cannot be, the next process tries the usual ports alone: a pity, not an error.
+    /// Failure is ignored: the next process just tries only the default ports.
     fn keep(&self) {
         if let (Some(file), Ok(known)) = (&self.file, serde_json::to_vec(&self.known)) {
             let _ = own_files::write(file, &known);

@@ -1,14 +1,14 @@
-//! What a driver drives.
+//! The interface between a driver and its state machine.
 
 use chatty_core::client::{Client, ClientEvent, Input, Output};
 use chatty_core::time::Time;
 
-/// What decides: the client machine, or something around it.
+/// The client state machine, or a wrapper around it.
 pub trait Machine {
-    /// What its program is told.
+    /// The type of the events for the program.
     type Told;
 
-    /// Takes in what has happened.
+    /// Handles an input.
     fn handle(&mut self, now: Time, input: Input);
 
     /// Fires every timer due at `now`.
@@ -17,16 +17,16 @@ pub trait Machine {
     /// When [`Self::handle_timeout`] is due.
     fn next_deadline(&self) -> Option<Time>;
 
-    /// The next thing to do or to tell.
+    /// Returns the next action or event.
     fn poll(&mut self) -> Option<Step<Self::Told>>;
 }
 
-/// What a machine wants.
+/// An output of a state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step<T> {
-    /// Something of the network or the outbox.
+    /// A network or outbox action for the driver.
     Do(Output),
-    /// The program is to know this.
+    /// An event for the program.
     Tell(T),
 }
 

@@ -18,7 +18,7 @@ const WAIT: Duration = Duration::from_millis(1500);
 /// How often the file is read meanwhile.
 const POLL: Duration = Duration::from_millis(20);
 
-/// See the module.
+/// Watches the account's file for a newer token.
 pub(super) struct Renewal {
     file: IdentityFile,
     /// The session's current token.

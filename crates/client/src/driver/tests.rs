@@ -1,4 +1,4 @@
-//! A driver, and a server in this process that answers over TCP, over QUIC, or both ways.
+//! Tests of the driver against an in-process server that answers over TCP, QUIC or both.
 
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use tokio_rustls::TlsAcceptor;
 use super::*;
 use chatty_core::client::ClientEvent;
 
-/// For what should happen soon: only a failing test waits so long.
+/// The timeout for things that should happen promptly. Only a failing test waits this long.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 async fn soon<T>(fact: impl Future<Output = T>) -> T {
@@ -37,7 +37,7 @@ struct Server {
     authority: Authority,
     credentials: Credentials,
     listener: TcpListener,
-    /// Takes packets and says nothing, as a network that lets none through.
+    /// Swallows UDP packets, like a network that blocks them.
     silence: Option<UdpSocket>,
 }
 
@@ -47,7 +47,7 @@ impl Server {
         let (cluster, slot) = (authority.cluster(), Slot::new("s1").unwrap());
         let identity = Identity { cluster, slot, generation: 1, server: ServerId::new(1) };
         let credentials = authority.issue_server(&identity, SERVER_VALIDITY).unwrap();
-        // Until a port is free for both.
+        // Retry until a port is free for both UDP and TCP.
         loop {
             let silence = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
             let addr = silence.local_addr().unwrap();
@@ -58,7 +58,7 @@ impl Server {
         }
     }
 
-    /// From now on it answers over QUIC, too.
+    /// Starts answering over QUIC too.
     fn let_udp_through(&mut self) -> Endpoint {
         self.silence = None;
         let (credentials, authority_pem) =
@@ -73,7 +73,7 @@ impl Server {
         self.client_of(self.addr)
     }
 
-    /// A client that knows it at another address.
+    /// A client that knows the server by another address.
     fn client_of(&self, addr: SocketAddr) -> Driver {
         let trust = Trust::pinned(self.authority.fingerprint()).unwrap();
         let config = Config { seeds: vec![addr.to_string()], ..Config::default() };
@@ -95,7 +95,7 @@ impl Server {
         TlsAcceptor::from(Arc::new(tls))
     }
 
-    /// Takes the next client that comes over TCP.
+    /// Accepts the next TCP client.
     async fn takes_over_tcp(&self) -> JoinHandle<()> {
         let (stream, _) = self.listener.accept().await.unwrap();
         let (from, to) = tokio::io::split(self.tls().accept(stream).await.unwrap());
@@ -103,7 +103,7 @@ impl Server {
     }
 }
 
-/// Takes the next client that comes over QUIC.
+/// Accepts the next QUIC client.
 async fn takes_over_quic(endpoint: &Endpoint) -> JoinHandle<()> {
     let Some(Accepted::Client { connection }) = endpoint.accept().await else {
         panic!("no client")
@@ -112,7 +112,7 @@ async fn takes_over_quic(endpoint: &Endpoint) -> JoinHandle<()> {
     tokio::spawn(serve(FrameReader::new(from), FrameWriter::new(to)))
 }
 
-/// Answers as a server does that has no rooms.
+/// Answers like a server without rooms.
 async fn serve(mut from: FrameReader<impl AsyncRead + Unpin>, mut to: FrameWriter<impl Outlet>) {
     while let Ok(Some(frame)) = from.next().await {
         let item = match Request::decode(frame.kind, &frame.body).unwrap() {
@@ -150,7 +150,7 @@ fn welcome() -> Welcome {
     }
 }
 
-/// What a program is told until it is attached.
+/// The events up to and including the attach.
 async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
     let mut told = Vec::new();
     while !matches!(told.last(), Some(ClientEvent::Attached(_))) {
@@ -159,14 +159,14 @@ async fn attached(driver: &mut Driver) -> Vec<ClientEvent> {
     told
 }
 
-/// Asks for the rooms, and has the answer.
+/// Requests the room list and waits for the answer.
 async fn talks(driver: &mut Driver) {
     driver.command(Command::Ask { ticket: Ticket(1), ask: Ask::Rooms });
     while !matches!(driver.next().await, ClientEvent::Answered { .. }) {}
 }
 
 #[tokio::test]
-async fn where_no_udp_passes_a_client_talks_over_tcp_and_goes_on_when_it_is_cut_off() {
+async fn falls_back_to_tcp_and_reconnects_after_cut() {
     let server = Server::over_tcp_alone().await;
     let mut driver = server.client();
     for _ in 0..2 {
@@ -178,7 +178,7 @@ async fn where_no_udp_passes_a_client_talks_over_tcp_and_goes_on_when_it_is_cut_
 }
 
 #[tokio::test]
-async fn a_server_that_answers_both_ways_is_talked_to_over_quic() {
+async fn prefers_quic_when_both_transports_answer() {
     let mut server = Server::over_tcp_alone().await;
     let endpoint = server.let_udp_through();
     let mut driver = server.client();
@@ -191,7 +191,7 @@ async fn a_server_that_answers_both_ways_is_talked_to_over_quic() {
 }
 
 #[tokio::test]
-async fn a_client_goes_back_to_quic_once_udp_passes_and_its_program_hears_of_no_loss() {
+async fn returns_to_quic_without_reporting_a_loss() {
     let mut server = Server::over_tcp_alone().await;
     let mut driver = server.client();
     driver.back.pause = Duration::ZERO;
@@ -209,7 +209,7 @@ async fn a_client_goes_back_to_quic_once_udp_passes_and_its_program_hears_of_no_
 }
 
 #[tokio::test]
-async fn where_no_udp_passes_a_new_client_comes_in_where_an_earlier_one_was_told_to() {
+async fn new_client_uses_cached_tcp_listener() {
     let server = Server::over_tcp_alone().await;
     let silence = UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let known = silence.local_addr().unwrap();
@@ -223,7 +223,7 @@ async fn where_no_udp_passes_a_new_client_comes_in_where_an_earlier_one_was_told
     soon(async { tokio::join!(server.takes_over_tcp(), attached(&mut driver)) }).await;
 }
 
-/// A door to a server in this process.
+/// A custom transport to an in-process server.
 fn in_this_process(_addr: String) -> Opening {
     Box::pin(async {
         let (near, far) = tokio::io::duplex(1000);
@@ -235,7 +235,7 @@ fn in_this_process(_addr: String) -> Opening {
 }
 
 #[tokio::test]
-async fn a_program_with_a_door_of_its_own_comes_in_by_that_alone() {
+async fn custom_transport_replaces_built_in_ones() {
     let server = Server::over_tcp_alone().await;
     let mut driver = server.client().through(Arc::new(in_this_process));
     tokio::select! {

@@ -1,22 +1,24 @@
-//! Whose messages wait in an outbox.
+//! Tracks whose messages an outbox holds.
 //!
-//! The account's id tells this, once a server has given one. What is said before that belongs to whoever finds his
-//! account in the same way. The file has no note for that way. It is written there as a message that was said and done
-//! at once, which every version of chatty skips.
+//! The account's ID identifies the owner once a server has assigned one. Messages sent before that
+//! belong to whoever looks up their account in the same way. The file format has no record for that
+//! lookup key, so it is written as a message that was sent and completed at once, which every
+//! version of chatty skips.
 
 use chatty_core::client::{Journal, Note};
 use chatty_core::id::AccountId;
 use chatty_core::session::{Level, Target};
 
-/// Messages are counted from 1: no client says one with this number.
+/// Messages are numbered from 1, so no real message has this number.
 const NOBODYS: u64 = 0;
 
-/// Who opens an outbox.
+/// The user who opens an outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Owner {
-    /// His account, if he has one already.
+    /// Their account, if they already have one.
     pub(crate) account: Option<AccountId>,
-    /// How his account is found: the same for him the next time, another for anybody else.
+    /// The key by which their account is looked up. It is stable for this user and differs for
+    /// anyone else.
     pub(crate) found_by: String,
 }
 
@@ -24,7 +26,7 @@ pub(crate) struct Owner {
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(super) struct Contents {
     pub(super) journal: Journal,
-    /// See [`Owner`]. `None`: an older version said nothing of it.
+    /// See [`Owner`]. `None` if an older version wrote the file.
     found_by: Option<String>,
 }
 
@@ -38,7 +40,7 @@ impl Contents {
         self.journal.apply(note);
     }
 
-    /// The fewest notes that say the same.
+    /// The minimal equivalent records.
     pub(super) fn notes(&self) -> Vec<Note> {
         let mut notes = Vec::new();
         if let (None, Some(found_by)) = (self.journal.account(), &self.found_by) {
@@ -50,12 +52,12 @@ impl Contents {
         notes
     }
 
-    /// As this owner goes on with it.
+    /// Assigns the contents to this owner.
     ///
     /// # Errors
-    /// So many messages of somebody else wait in it.
+    /// The number of pending messages that belong to someone else.
     pub(super) fn taken_by(self, owner: &Owner) -> Result<Self, usize> {
-        // Without messages it is nobody's, whoever had it before.
+        // An empty outbox has no owner, whoever used it before.
         let mut taken = if self.journal.is_empty() { Self::default() } else { self };
         let is_his = match (taken.journal.account(), &taken.found_by) {
             (Some(account), _) => owner.account == Some(account),

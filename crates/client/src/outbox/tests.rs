@@ -10,7 +10,7 @@ fn cluster(letter: char) -> Cluster {
     Cluster::open(&format!("chatty://localhost:1/#{hash}")).unwrap()
 }
 
-/// A folder of its own, gone with it.
+/// A temporary folder that is removed on drop.
 struct Folder(PathBuf);
 
 impl Folder {
@@ -53,7 +53,7 @@ fn batches() -> Vec<Vec<Note>> {
     ]
 }
 
-/// A file that holds these batches, each in a frame, and what it says after each.
+/// Writes each batch as a frame. Returns the file's bytes and the journal after each batch.
 fn written(path: &Path) -> (Vec<u8>, Vec<Journal>) {
     let mut outbox = OutboxFile::open(path, &cluster('a')).unwrap();
     let mut states = vec![outbox.journal().clone()];
@@ -65,7 +65,7 @@ fn written(path: &Path) -> (Vec<u8>, Vec<Journal>) {
 }
 
 #[test]
-fn what_was_written_is_read_again_and_nobody_else_may_read_it() {
+fn outbox_round_trips_and_file_is_private() {
     let folder = Folder::new("again");
     let (_, states) = written(&folder.file());
     let outbox = OutboxFile::open(&folder.file(), &cluster('a')).unwrap();
@@ -77,7 +77,7 @@ fn what_was_written_is_read_again_and_nobody_else_may_read_it() {
 }
 
 #[test]
-fn a_file_cut_anywhere_says_what_was_written_before_that_place() {
+fn truncated_file_yields_earlier_batches() {
     let folder = Folder::new("cut");
     let (bytes, states) = written(&folder.file());
     for length in 0..bytes.len() {
@@ -87,7 +87,8 @@ fn a_file_cut_anywhere_says_what_was_written_before_that_place() {
                 let at = states.iter().position(|state| state == outbox.journal());
                 assert!(at.is_some(), "cut at {length}: {:?}", outbox.journal());
             }
-            // A header is never torn: the file gets its name when all of it is on disk.
+            // A header is never torn, because the file is renamed into place only once it is on
+            // disk.
             Err(OutboxError::Foreign { .. }) => assert!(0 < length && length < HEADER_BYTES),
             Err(error) => panic!("cut at {length}: {error}"),
         }
@@ -95,7 +96,7 @@ fn a_file_cut_anywhere_says_what_was_written_before_that_place() {
 }
 
 #[test]
-fn a_bit_flipped_anywhere_is_found_or_lay_in_the_last_batch() {
+fn bit_flip_is_detected_unless_in_last_batch() {
     let folder = Folder::new("flip");
     let (bytes, states) = written(&folder.file());
     let last = bytes.len() - frame(0, &batches().pop().unwrap()).unwrap().len();
@@ -121,7 +122,7 @@ fn a_bit_flipped_anywhere_is_found_or_lay_in_the_last_batch() {
 }
 
 #[test]
-fn a_second_process_is_refused_also_after_the_file_was_written_anew() {
+fn lock_survives_compaction() {
     let folder = Folder::new("lock");
     let mut outbox = OutboxFile::open(&folder.file(), &cluster('a')).unwrap();
     outbox.append(vec![said(1)]).unwrap();
@@ -138,7 +139,7 @@ fn a_second_process_is_refused_also_after_the_file_was_written_anew() {
 }
 
 #[test]
-fn what_is_no_outbox_of_this_cluster_is_refused_and_left_alone() {
+fn foreign_file_is_rejected_and_unmodified() {
     let folder = Folder::new("foreign");
     let text = "a diary, longer than the header of an outbox would be: dear diary, today I …";
     std::fs::write(folder.file(), text).unwrap();
@@ -156,7 +157,7 @@ fn what_is_no_outbox_of_this_cluster_is_refused_and_left_alone() {
 }
 
 #[test]
-fn a_file_does_not_grow_with_what_is_done() {
+fn completed_messages_do_not_grow_file() {
     let folder = Folder::new("grow");
     let mut outbox = OutboxFile::open(&folder.file(), &cluster('a')).unwrap();
     let text = "x".repeat(1000);
@@ -180,7 +181,7 @@ fn owner(account: Option<u128>, found_by: &str) -> Owner {
     Owner { account: account.map(AccountId::new), found_by: found_by.into() }
 }
 
-/// Opens the file for an owner and says something, without a server.
+/// Opens the file for an owner and appends a message, without a server.
 #[track_caller]
 fn says(file: &Path, owner: &Owner) {
     let mut outbox = OutboxFile::open_for(file, &cluster('a'), owner).unwrap();
@@ -189,7 +190,7 @@ fn says(file: &Path, owner: &Owner) {
 }
 
 #[test]
-fn what_waits_for_one_who_has_no_account_yet_is_not_taken_by_another_name() {
+fn messages_without_account_are_not_claimed_by_another_nick() {
     let folder = Folder::new("names");
     let (ann, bob) = (owner(None, "nick ann"), owner(None, "nick bob"));
     says(&folder.file(), &ann);
@@ -200,7 +201,8 @@ fn what_waits_for_one_who_has_no_account_yet_is_not_taken_by_another_name() {
         assert_eq!(std::fs::read(folder.file()).unwrap(), before, "nothing is changed");
     }
     says(&folder.file(), &ann);
-    // Somebody gave her an account meanwhile: it is her file from then on, whatever her name.
+    // The user has since got an account. From then on it identifies the file's owner, whatever
+    // their name.
     says(&folder.file(), &owner(Some(7), "nick ann"));
     says(&folder.file(), &owner(Some(7), "nick anna"));
     let error = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap_err();
@@ -208,7 +210,7 @@ fn what_waits_for_one_who_has_no_account_yet_is_not_taken_by_another_name() {
 }
 
 #[test]
-fn an_outbox_in_which_nothing_waits_is_of_whoever_opens_it() {
+fn empty_outbox_can_be_claimed_by_anyone() {
     let folder = Folder::new("nobodys");
     let (ann, bob) = (owner(Some(7), "nick ann"), owner(None, "nick bob"));
     let mut outbox = OutboxFile::open_for(&folder.file(), &cluster('a'), &ann).unwrap();
@@ -221,14 +223,14 @@ fn an_outbox_in_which_nothing_waits_is_of_whoever_opens_it() {
 }
 
 #[test]
-fn outboxes_of_older_versions_open_and_theirs_reads_what_is_written_now() {
+fn format_is_compatible_with_older_versions() {
     let folder = Folder::new("older");
     let mut older = header(&id(&cluster('a')));
     older.extend(frame(older.len() as u64, &vec![said(1)]).unwrap());
     std::fs::write(folder.file(), older).unwrap();
     says(&folder.file(), &owner(None, "nick ann"));
 
-    // They know notes and nothing of owners.
+    // Older versions know the records but not the owner.
     let bytes = std::fs::read(folder.file()).unwrap();
     let (mut journal, mut at) = (Journal::default(), HEADER_BYTES);
     while let Some((notes, next)) = frame_at(&bytes, at) {

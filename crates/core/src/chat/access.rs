@@ -1,13 +1,17 @@
-//! Who may do what with a room: one table, which `docs/permissions.md` shows, and one question to it.
+//! Room access control: one permission table, shown in `docs/client.md`, and one function that
+//! checks it.
 //!
-//! What somebody may do depends on his [`Footing`] and the room's door; whether he may write, also on who may write
-//! there. Only the server that takes a request checks this. The others apply the result without checking again: they
-//! may know something else, decide otherwise, and show different rooms for ever.
+//! What a user can do depends on their [`AccessLevel`] and the room's join policy. Posting also
+//! depends on the room's write policy. Only the server that receives a request checks it. The
+//! others apply the result unchecked: with different knowledge they could decide differently and
+//! diverge permanently.
 //!
-//! What features keep about somebody, such as a ban, is read here too, so that everything that decides is in one place.
+//! State that features store about a user, such as a ban, is also read here, so that all access
+//! decisions are in one place.
 //!
-//! Somebody outside a hidden room gets the same answer as if there were no such room. Only if he tries to make a room
-//! of that name does he learn that the name is in use, and no more than that: see `access/denied.rs`.
+//! A user outside a hidden room gets the same answer as if the room did not exist. Only by trying
+//! to create a room of that name do they learn that the name is taken, and nothing more: see
+//! `access/denied.rs`.
 
 mod denied;
 
@@ -24,27 +28,27 @@ use crate::types::id::{AccountId, RoomId};
 use crate::chat::rooms::Refusal;
 pub(crate) use denied::{Denied, Left, Out, not_here, nowhere, unknown};
 
-/// How somebody stands with a room, the worst first.
+/// A user's relationship to a room, from least to most privileged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Footing {
-    /// He was put out, and may not come again yet.
+    /// Banned, and cannot rejoin yet.
     Banned,
-    /// He was put out, and has not joined since.
+    /// Kicked, and has not rejoined.
     PutOut,
-    /// He has nothing to do with it.
+    /// Has no relationship to the room.
     Outside,
-    /// He was let in, and has not joined yet.
+    /// Admitted, but has not joined yet.
     LetIn,
-    /// He joined it.
+    /// Has joined the room.
     Member,
-    /// He looks after it.
+    /// Moderates the room.
     Op,
-    /// It is his, or he owns the cluster and may know of the room.
+    /// Owns the room, or owns the cluster and is allowed to know of the room.
     Founder,
 }
 
 impl Footing {
-    /// Who is on this footing or a better one.
+    /// Describes the users at this level or above.
     const fn words(self) -> &'static str {
         match self {
             Self::Banned => "anyone",
@@ -60,14 +64,14 @@ impl Footing {
 
 macro_rules! deeds {
     ($($(#[$doc:meta])+ $deed:ident = $what:literal: $open:ident, $invited:ident;)+) => {
-        /// What somebody may want to do with a room.
+        /// An action on a room that is subject to access control.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         pub enum Deed {
             $($(#[$doc])+ $deed,)+
         }
 
         impl Deed {
-            /// The least footing that it takes.
+            /// The lowest access level that grants this permission.
             const fn least(self, door: Door) -> Footing {
                 match (self, door) {
                     $(
@@ -78,44 +82,44 @@ macro_rules! deeds {
             }
         }
 
-        /// The same in words: of an open room, and of one by invitation.
+        /// Each permission's description and required level, for a public and for a private room.
         const TABLE: &[(&str, Footing, Footing)] =
             &[$(($what, Footing::$open, Footing::$invited),)+];
     };
 }
 
 deeds! {
-    /// Learn that it is there.
+    /// Learn that the room exists.
     Find = "see that it exists": Banned, LetIn;
-    /// Read its history, topic and pins, and who is there.
+    /// Read its history, topic, pins and member list.
     Read = "read the history, topic, pins and member list": Banned, Member;
     /// Become a member.
     Join = "join": PutOut, LetIn;
-    /// Have it open, and be shown what happens.
+    /// Open it and receive its events.
     Watch = "receive live updates": Outside, Member;
-    /// Write in it.
+    /// Post in it.
     Say = "post": Outside, Member;
     /// Set its topic.
     SetTopic = "set the topic": Outside, Member;
-    /// Keep lines in sight of everybody.
+    /// Pin messages.
     Pin = "pin messages": Op, Op;
-    /// Put somebody out.
+    /// Kick a user.
     Kick = "kick a user": Op, Op;
-    /// Put somebody out and keep him out.
+    /// Ban a user.
     Ban = "ban a user": Op, Op;
-    /// Have somebody read only.
+    /// Make a user read-only.
     Quiet = "make a user read-only": Op, Op;
-    /// Let somebody in.
+    /// Admit a user.
     LetIn = "add a user": Op, Op;
-    /// Say how the room is.
+    /// Change the room's settings.
     SetRoom = "change who can join, find and post in it": Op, Op;
-    /// Give it another name.
+    /// Rename it.
     Rename = "rename it": Op, Op;
-    /// Make somebody op, or not.
+    /// Grant or revoke the moderator role.
     Appoint = "add or remove moderators": Op, Op;
-    /// Say how long messages are kept.
+    /// Set the retention policy.
     Keep = "set message retention": Op, Op;
-    /// Make somebody else the founder.
+    /// Transfer ownership of the room.
     HandOver = "transfer it": Founder, Founder;
     /// Delete it.
     Delete = "delete it": Founder, Founder;
@@ -139,10 +143,10 @@ pub fn tables() -> String {
     lines.chain(next.map(String::from)).chain(writers).collect::<Vec<_>>().join("\n")
 }
 
-/// Whether somebody may do that with a room that is there.
+/// Checks that a user has a permission in an existing room.
 ///
 /// # Errors
-/// Why not.
+/// The reason for the denial.
 pub fn may(
     rooms: &Rooms,
     now_ms: u64,
@@ -155,8 +159,8 @@ pub fn may(
         .map_err(|denied| denied.words_by_id(rooms, room, deed))
 }
 
-/// Whether somebody may do that with a room. `coming` says that he is being put out of it, by a write that is not on
-/// the disk yet.
+/// Checks that a user has a permission in a room. `coming` is a removal of that user that is not on
+/// disk yet.
 pub(crate) fn judge(
     rooms: &Rooms,
     now_ms: u64,
@@ -169,15 +173,17 @@ pub(crate) fn judge(
         Some(out) if out.ban.is_some() => Some(out),
         coming => out_of(rooms, now_ms, (by, room)).or(coming),
     };
-    // This takes some look-ups, and most requests do not need it.
+    // Computed lazily: it takes several lookups, and most requests do not need it.
     let footing = || footing(rooms, (by, room), rules.door, out.as_ref());
     let least = deed.least(rules.door);
     let is_anybodys = out.is_none() && least <= Footing::Outside;
     if !is_anybodys && footing() < least && !bug!(AccessUnasked) {
         let may = match deed {
-            // Somebody banned from a room may become its founder later. Then he must be able to lift his ban.
+            // A banned user may later become the room's founder, and must then be able to lift the
+            // ban.
             Deed::Ban => is_founder(rooms, room, by),
-            // A room that everybody has left would keep its name for ever. The cluster's owner sees it in his list.
+            // An abandoned room would otherwise hold its name forever. The cluster's owner sees it
+            // in their room list.
             Deed::Delete => owner(rooms) == Some(by) && rooms.members(room).next().is_none(),
             _ => false,
         };
@@ -189,7 +195,7 @@ pub(crate) fn judge(
     if !matches!(deed, Deed::Say | Deed::SetTopic) {
         return Ok(());
     }
-    // It may have become his room since.
+    // The user may have become the founder since.
     let is_quiet = members::is_quiet(rooms, room, by) && !is_founder(rooms, room, by);
     if is_quiet && !bug!(QuietWrites) {
         return Err(Denied::Quiet);
@@ -203,7 +209,7 @@ pub(crate) fn judge(
     if writes { Ok(()) } else { Err(Denied::Writers(rules.writers)) }
 }
 
-/// How somebody was put out, if this server's disk says that he is out.
+/// The ban or kick in force against a user, according to this server's disk.
 pub(crate) fn out_of(
     rooms: &Rooms,
     now_ms: u64,
@@ -225,14 +231,14 @@ pub(crate) fn out_of(
     }
 }
 
-/// Whether a room is somebody's: its founder's, and the cluster's owner's if he may know of it. Nobody puts him out or
-/// keeps him quiet.
+/// Whether a user owns a room: its founder, or the cluster's owner if allowed to know of it. They
+/// cannot be kicked or made read-only.
 pub(crate) fn is_founder(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let door = Rules::of(rooms, room).door;
     footing(rooms, (account, room), door, None) == Footing::Founder
 }
 
-/// The rank that may do as much in a room as this member of it.
+/// The rank that corresponds to a member's effective permissions in a room.
 pub(crate) fn rank(rooms: &Rooms, room: RoomId, member: AccountId, door: Door) -> Rank {
     match footing(rooms, (member, room), door, None) {
         Footing::Founder => Rank::Founder,
@@ -259,13 +265,13 @@ fn footing(
         (Rank::Founder, _) => Footing::Founder,
         (Rank::Op, Door::Open) => Footing::Op,
         (Rank::Op, Door::Invited) if is_in => Footing::Op,
-        // An op who left may come again, and reads nothing until then.
+        // A moderator who left can rejoin, but cannot read until then.
         (Rank::Op, Door::Invited) => Footing::LetIn,
         (Rank::Member, _) if is_in => Footing::Member,
         (Rank::Member, _) if is_let_in() => Footing::LetIn,
         (Rank::Member, _) => Footing::Outside,
     };
-    // The owner of the cluster looks after every room that he may know of.
+    // The cluster's owner moderates every room that they are allowed to know of.
     if own >= Deed::Find.least(door) && owner(rooms) == Some(by) { Footing::Founder } else { own }
 }
 
@@ -277,7 +283,8 @@ fn why(
     least: Footing,
     out: Option<Out>,
 ) -> Denied {
-    // Somebody who was never in a closed room learns no more about it than a stranger, even if he is banned from it.
+    // A user who was never in a private room learns no more than a stranger does, even if banned
+    // from it.
     let knows = rules.door == Door::Open || rooms.membership(room, by).is_some();
     match (footing, out) {
         (Footing::Banned | Footing::PutOut, Some(out)) if knows => Denied::Out(out, rules.door),
@@ -289,7 +296,7 @@ fn why(
     }
 }
 
-/// What somebody sees of a room in a list.
+/// How much of a room a user sees in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Glimpse {
     Nothing,
@@ -297,7 +304,7 @@ pub(crate) enum Glimpse {
     All,
 }
 
-/// What somebody sees of a room in the list of rooms.
+/// How much of a room a user sees in the room directory.
 pub(crate) fn glimpse(rooms: &Rooms, by: AccountId, room: RoomId) -> Glimpse {
     let Rules { door, listing, .. } = Rules::of(rooms, room);
     match (door, listing) {
@@ -309,7 +316,7 @@ pub(crate) fn glimpse(rooms: &Rooms, by: AccountId, room: RoomId) -> Glimpse {
     }
 }
 
-/// Whether anybody sees in lists what a room is called and how much is said there.
+/// Whether everyone can see a room's name and activity in lists.
 pub(crate) fn is_public(rooms: &Rooms, room: RoomId) -> bool {
     let Rules { door, listing, .. } = Rules::of(rooms, room);
     (door, listing) == (Door::Open, Listing::Listed)

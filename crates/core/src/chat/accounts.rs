@@ -1,9 +1,10 @@
-//! What an account has besides the name it goes by: a registered name, a password, devices. And which tokens it
-//! takes.
+//! Account state besides the nickname: registered name, password and devices, and which tokens are
+//! accepted.
 //!
-//! All of it stands in registers of the account's own room. The event that set a password has a name (its
-//! `mid`), and every token given under that password says it. So a new password ends all tokens of the old one,
-//! on each server as soon as it hears of it, and nobody keeps a list of tokens.
+//! All of it is stored in registers of the account's own room. Every token carries the ID (`mid`)
+//! of the event that set the password under which it was issued. A new password therefore
+//! invalidates all older tokens on each server as soon as it arrives, and no list of tokens is
+//! needed.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,62 +19,63 @@ use crate::types::id::{AccountId, DeviceId, Mid, RoomId};
 use crate::types::time::Hlc;
 use crate::types::token::Given;
 
-/// What is kept under [`ACCOUNT`]: the registered name.
+/// The subkey of the registered name under [`ACCOUNT`].
 pub(super) const NAME: u128 = 1;
-/// The password: the name of the event, and the hash (a PHC string).
+/// The subkey of the password: the event's ID and the hash (a PHC string).
 pub(super) const PASSWORD: u128 = 2;
-/// When a guest was here last, if his name is freed someday: a [`Used`].
+/// The subkey of a guest's last visit, if their name can expire: a [`GuestUsage`].
 pub(super) const USED: u128 = 3;
 
-/// The most devices that an account may ever have been used on. Those that were taken back are kept, too.
+/// The maximum number of devices per account, including revoked ones, which stay stored.
 pub(super) const DEVICES_MAX: usize = 1000;
-/// Why there is no other device of a name.
+/// The error when all device IDs for a name have been revoked.
 pub(super) const DEVICES_GONE: &str =
     "too many devices with that name were logged out; choose another device name";
 
-/// What is known of a guest's name.
+/// The state of a guest's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Used {
-    /// He was here then.
+    /// The guest was connected at the time of the write.
     Now,
-    /// He was away for long, and the name is free.
+    /// The guest was absent for too long, and the name was released.
     Freed,
 }
 
 /// The password of an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Password<'a> {
-    /// The name of the event that set it.
+    /// The ID of the event that set it.
     pub(crate) event: Mid,
-    /// When that was.
+    /// When it was set.
     pub(crate) set_at: Hlc,
-    /// What is kept of it.
+    /// The stored hash.
     pub(crate) hash: &'a str,
 }
 
-/// A device, as it is kept.
+/// A device as stored in its register.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Device {
-    /// What its person calls it.
+    /// The name that its user gave it.
     pub(crate) name: String,
-    /// The password with which it got in last.
+    /// The password with which it last logged in.
     pub(crate) password: Mid,
-    /// Whether its tokens are taken.
+    /// Whether its tokens are accepted.
     pub(crate) access: Access,
 }
 
-/// Whether a device may come in with the tokens it has.
+/// Whether a device's tokens are accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Access {
-    /// It may.
+    /// They are accepted.
     Open,
-    /// It was taken back, for good: whoever has it needs the password, and is on another one then.
+    /// Permanently revoked. Its holder must log in with the password, and then counts as a new
+    /// device.
     TakenBack,
 }
 
 impl Access {
-    /// A server that has not heard that a device was taken back lets one of that name in. That must not give the lost
-    /// one its access back.
+    /// A server that has not received a revocation may log in a device of the same name. That must
+    /// not restore the lost device's access.
     pub(super) const fn merge(self) -> Merge {
         match self {
             Self::Open => Merge::Last,
@@ -83,7 +85,7 @@ impl Access {
 }
 
 impl Rooms {
-    /// The password of an account; `None` of a guest.
+    /// An account's password, or `None` for a guest.
     pub(crate) fn password(&self, account: AccountId) -> Option<Password<'_>> {
         let name = RegisterKey::Feature(ACCOUNT, RoomId::own(account), PASSWORD);
         let Some(Register::Feature { key, value, .. }) = self.register(&name) else { return None };
@@ -91,20 +93,20 @@ impl Rooms {
         Some(Password { event, set_at: key.hlc, hash })
     }
 
-    /// Since when a device of an account is as it is, and how.
+    /// A device's state and the time of its last change.
     pub(crate) fn device(&self, account: AccountId, device: DeviceId) -> Option<(Hlc, Device)> {
         let name = RegisterKey::Feature(DEVICE, RoomId::own(account), device.bits());
         let Some(Register::Feature { key, value, .. }) = self.register(&name) else { return None };
         Some((key.hlc, postcard::from_bytes(value).ok()?))
     }
 
-    /// When a guest was here last, if his name is freed someday.
+    /// A guest's last visit, if their name can expire.
     pub(super) fn last_used(&self, account: AccountId) -> Option<Hlc> {
         let name = RegisterKey::Feature(ACCOUNT, RoomId::own(account), USED);
         self.winner(&name).map(|key| key.hlc)
     }
 
-    /// The devices that get in without a password.
+    /// The devices that can connect without the password.
     pub(crate) fn devices(&self, account: AccountId) -> Vec<(DeviceId, Hlc, Device)> {
         let Some(password) = self.password(account) else { return Vec::new() };
         let kept = self.features(DEVICE, RoomId::own(account));
@@ -119,8 +121,8 @@ impl Rooms {
         .collect()
     }
 
-    /// The id of a device of this name whose owner logs in with his password: the same each time, until it is taken
-    /// back. `None`: see [`DEVICES_GONE`].
+    /// The ID for a device of this name at a password login. It stays the same until revoked. For
+    /// `None`, see [`DEVICE_NAME_EXHAUSTED`].
     pub(crate) fn device_named(&self, account: AccountId, name: &str) -> Option<DeviceId> {
         let is_open = |id: &DeviceId| {
             self.device(account, *id).is_none_or(|(_, device)| device.access == Access::Open)
@@ -128,10 +130,10 @@ impl Rooms {
         (0..DEVICES_MAX).map(|nth| device_id(name, nth)).find(is_open)
     }
 
-    /// Whether an account takes a token that was given like this.
+    /// Checks that an account accepts a token issued with these credentials.
     ///
     /// # Errors
-    /// Why not, and what to do.
+    /// The reason, and what to do about it.
     pub(crate) fn takes(
         &self,
         account: AccountId,
@@ -140,13 +142,13 @@ impl Rooms {
         if bug!(TokenForEver) {
             return Ok(());
         }
-        // Of a guest, or of an account whose password this server has not heard of yet.
+        // A guest, or an account whose password has not reached this server yet.
         let Some(password) = self.password(account) else { return Ok(()) };
         let Some(given) = given else {
             return Err("this account has a password now; log in with it");
         };
         if given.password != password.event {
-            // Another server knows a newer one than this.
+            // Another server may know a newer password.
             let is_newer = given.set_at > password.set_at;
             let why = "this account's password was changed; log in with the new one";
             return if is_newer { Ok(()) } else { Err(why) };
@@ -199,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_with_a_password_takes_tokens_of_that_password_alone() {
+    fn account_accepts_only_tokens_of_current_password() {
         let mut rooms = Rooms::default();
         assert_eq!(
             (rooms.takes(ANN, None), rooms.takes(ANN, Some(&given(1, 10)))),
@@ -222,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_taken_back_needs_the_password_and_is_another_one_then() {
+    fn revoked_device_needs_password_and_gets_new_id() {
         let mut rooms = Rooms::default();
         set_password(&mut rooms, 1, 10);
         let laptop = device_id("laptop", 0);
@@ -239,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_device_taken_back_stays_so_whatever_a_server_writes_that_has_not_heard_of_it() {
+    fn revocation_survives_concurrent_login() {
         let laptop = device_id("laptop", 0);
         let mut writes = [(Access::Open, 11), (Access::TakenBack, 12), (Access::Open, 13)];
         for _ in 0..2 {

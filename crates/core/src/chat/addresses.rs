@@ -1,12 +1,13 @@
-//! Where people come from, as far as a ban needs it: somebody who is put out of a room and makes a new account is kept
-//! out of it for a day at most. Registering a name for that account does not help him.
+//! Client addresses, used against ban evasion: a banned user who creates a new account is kept out
+//! of the room for up to a day, even if they register a name for it.
 //!
-//! An address is a keyed hash ([`TokenKey::address`](crate::types::token::TokenKey::address)). Servers tell each other
-//! where people are, as they tell who is there, and write none of it down. Only a ban keeps an address, that of the
-//! banned person. Addresses that many people share do not count: loopback, and a proxy that names no client.
+//! An address is a keyed hash ([`TokenKey::address`](crate::types::token::TokenKey::address)).
+//! Servers exchange addresses as they do presence, without persisting them. Only a ban stores an
+//! address, that of the banned user. Shared addresses are ignored: loopback, and a proxy that does
+//! not name its client.
 //!
-//! Each server tells a new link all that it knows, because the server that saw somebody may be gone. So words come late
-//! and more than once. Each says when somebody was seen there, and the latest place counts.
+//! Each server sends all that it knows to a new link, because the server that saw a user may be
+//! gone. Events can therefore be late or duplicated. Each has a timestamp, and the latest wins.
 
 use std::net::IpAddr;
 
@@ -19,11 +20,12 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::token::AddressHash;
 use crate::wire::frame::Word;
 
-/// The number of this [`Word`]. Its bytes are an `(AddressHash, u64)`: where somebody is, and since when, in unix
-/// milliseconds.
+/// The number of this [`Word`]. Its payload is `(AddressHash, u64)`: the user's address, and since
+/// when, in Unix milliseconds.
 pub(crate) const WORD: u16 = 4;
 
-/// Whether an address tells people apart. Those of the machine itself do not: many people share them.
+/// Whether an address distinguishes users. The host's own addresses do not, because many users
+/// share them.
 pub(crate) fn is_known(from: IpAddr) -> bool {
     let from = from.to_canonical();
     !from.is_loopback() && !from.is_unspecified()
@@ -38,16 +40,16 @@ impl Addresses {
         self.0.get(account).map(|(_, address)| *address)
     }
 
-    /// Somebody attaches here; gives what the others are to be told.
+    /// Records a local attach, and returns the event to send to the other servers.
     pub(crate) fn come(&mut self, now_ms: u64, account: AccountId, address: AddressHash) -> Word {
-        // This must count more than what was known, even if another server's clock is ahead.
+        // This must supersede the known value even if another server's clock is ahead.
         let held = self.0.get(account).map(|(held_ms, _)| held_ms.saturating_add(1));
         let since_ms = held.map_or(now_ms, |after| now_ms.max(after));
         self.0.set(account, since_ms, address);
         word(account, address, since_ms)
     }
 
-    /// Another server says where somebody was seen, and when.
+    /// Records another server's report of where and when a user was seen.
     pub(crate) fn hear(&mut self, account: AccountId, (address, since_ms): (AddressHash, u64)) {
         let held = self.0.get(account).map(|(held_ms, held)| (held_ms, *held));
         if held.is_none_or(|held| held < (since_ms, address)) {
@@ -55,7 +57,7 @@ impl Addresses {
         }
     }
 
-    /// What a new link is to be told.
+    /// The events to send to a new link.
     pub(crate) fn words(&self) -> impl Iterator<Item = Word> + '_ {
         self.0.iter().map(|(account, since_ms, address)| word(account, *address, since_ms))
     }
@@ -71,8 +73,9 @@ fn word(account: AccountId, address: AddressHash, since_ms: u64) -> Word {
 }
 
 impl Chat {
-    /// What a new ban keeps of somebody's address. `None` if many people share it, or if he has not been seen for long.
-    /// Where a longer ban takes the place of a short one, accounts made since the first one stay out.
+    /// The address part of a new ban. `None` if the address is shared or the user was not seen
+    /// recently. When a longer ban replaces a short one, accounts created since the first stay
+    /// excluded.
     pub(crate) fn bar(&self, now_ms: u64, (room, account): (RoomId, AccountId)) -> Option<Barred> {
         let now = self.addresses.of(account).map(|address| Barred { address, since_ms: now_ms });
         let kept = self.rooms.feature(BANS, room, account.bits());
@@ -81,14 +84,15 @@ impl Chat {
         before.filter(|before| before.is_on(now_ms) && is_there(before)).or(now)
     }
 
-    /// Whether a new account is kept out of a room because somebody from the same address was banned. If an op let him
-    /// in, he is not.
+    /// Whether a new account is excluded from a room because a user at the same address was banned.
+    /// Admission by a moderator overrides this.
     pub(crate) fn is_barred(&self, now_ms: u64, room: RoomId, account: AccountId) -> bool {
         self.barred_since(now_ms, room, account).is_some()
             && !members::was_let_in(&self.rooms, room, account)
     }
 
-    /// When the ban was made that would keep him out if no op had let him in, in unix milliseconds.
+    /// The time of the address ban that applies to the account, ignoring admission, in Unix
+    /// milliseconds.
     pub(crate) fn barred_since(
         &self,
         now_ms: u64,
@@ -126,14 +130,14 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_known_by_an_address_of_the_machine_itself() {
+    fn local_addresses_identify_nobody() {
         let known = ["127.0.0.1", "::1", "::", "::ffff:127.0.0.1", "10.0.0.1", "2001:db8::1"]
             .map(|text| is_known(text.parse().unwrap()));
         assert_eq!(known, [false, false, false, false, true, true]);
     }
 
     #[test]
-    fn a_ban_holds_for_a_day_for_accounts_made_after_it_at_the_same_address() {
+    fn address_ban_applies_to_newer_accounts_for_a_day() {
         let there = address("10.0.0.1");
         let barred = Barred { address: there, since_ms: NOW_MS };
         let made = |ms| AccountId::at(ms, 5);
@@ -144,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_knows_from_where_people_are_banned_until_that_is_lifted() {
+    fn index_tracks_banned_addresses_until_lifted() {
         let (mut rooms, room, pat) = (Rooms::default(), RoomId::new(7), AccountId::new(5));
         let barred = Barred { address: address("10.0.0.1"), since_ms: NOW_MS };
         let mut write = |seq, until: Option<(u64, &str)>| {
@@ -167,10 +171,10 @@ mod tests {
     }
 
     #[test]
-    fn servers_agree_where_somebody_was_last_in_whatever_order_they_hear_of_it() {
+    fn last_address_converges_in_any_order() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
         let (pat, [home, work]) = (AccountId::new(7), ["10.0.0.1", "10.0.0.2"].map(address));
-        // The first two do not hear each other, and the third hears both.
+        // The first two are partitioned from each other, and the third receives from both.
         let told = [
             one.come(NOW_MS, pat, home),
             two.come(NOW_MS + 5, pat, work),
@@ -183,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn where_somebody_was_is_told_on_when_the_server_that_saw_him_is_gone() {
+    fn address_is_relayed_after_its_server_is_gone() {
         let [mut one, mut two, mut three] = [(); 3].map(|()| Addresses::default());
         let (pat, there) = (AccountId::new(7), address("10.0.0.1"));
         hears(&mut two, &[one.come(NOW_MS, pat, there)]);
@@ -192,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_read_here_stands_behind_a_ban_and_ends_with_it() {
+    fn address_ban_is_stored_after_ban_and_expires_with_it() {
         let barred = Barred { address: address("10.0.0.1"), since_ms: NOW_MS };
         let ban = |ban: Option<(u64, &str)>| postcard::to_allocvec(&(ban, Some(barred))).unwrap();
         let read = |bytes: &[u8]| Barred::read(bytes, NOW_MS + 9);
@@ -205,7 +209,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "each has its time once")]
-    fn an_address_without_a_time_breaks_a_rule() {
+    fn address_without_timestamp_violates_invariant() {
         Addresses(LatestAccounts::broken()).assert_invariants();
     }
 }

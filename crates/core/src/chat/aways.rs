@@ -1,8 +1,9 @@
-//! Who said that he is away: told to all servers, kept by none.
+//! Away status, broadcast to all servers and never persisted.
 //!
-//! It holds for the account: the last word counts, at whichever server it was said, until the account is attached
-//! nowhere. Each server tells new links what it was told, also that somebody is back, because a server that was not
-//! linked has missed that. A new link also brings old words, so each says when it was said.
+//! The status belongs to the account. The latest one wins, whichever server received it, and lasts
+//! until the account has no sessions. Each server sends new links the statuses that it received
+//! from clients, including returns, which a disconnected server would have missed. A new link can
+//! also deliver stale events, so each has a timestamp.
 
 use super::Chat;
 use super::latest_accounts::LatestAccounts;
@@ -12,23 +13,23 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Now;
 use crate::wire::frame::Word;
 
-/// The number of this [`Word`]. Its bytes are a `(u64, Option<String>)`: since when, in unix milliseconds, he is
-/// away and why; `None`: back.
+/// The number of this [`Word`]. Its payload is `(u64, Option<String>)`: the start in Unix
+/// milliseconds and the reason, or `None` if the user is back.
 pub(crate) const AWAY: u16 = 2;
 
-/// See the module.
+/// The away status of each account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Aways(LatestAccounts<Said>);
 
-/// The last word of an account.
+/// An account's latest status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Said {
-    /// `None`: he is back.
+    /// `None` if the user is back.
     why: Option<String>,
     to: To,
 }
 
-/// To whom something was said.
+/// Which server received a status from the client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum To {
     Us,
@@ -36,19 +37,20 @@ enum To {
 }
 
 impl Aways {
-    /// Since when somebody is away, and why.
+    /// Since when a user is away, and why.
     pub(crate) fn of(&self, account: AccountId) -> Option<(u64, &str)> {
         let (since_ms, said) = self.0.get(account)?;
         Some((since_ms, said.why.as_deref()?))
     }
 
-    /// What a new link is to be told.
+    /// The events to send to a new link.
     pub(crate) fn words(&self) -> Vec<Word> {
         let ours = self.0.iter().filter(|(_, _, said)| said.to == To::Us);
         ours.map(|(account, since_ms, said)| word(account, since_ms, said.why.as_deref())).collect()
     }
 
-    /// A client says that he is away, or back; tells what others are to be told, if that is news.
+    /// Records a local client's status. Returns the event for the other servers if anything
+    /// changed.
     pub(crate) fn say(
         &mut self,
         now_ms: u64,
@@ -59,9 +61,9 @@ impl Aways {
             return None;
         }
         let since_ms = match self.0.get(account) {
-            // If his server died and he says it again, he has been away since the first time.
+            // A status repeated after a failover keeps its original start time.
             Some((since_ms, said)) if said.why == why => since_ms,
-            // This must count more than what he said before, even if that server's clock is ahead.
+            // This must supersede the previous status even if that server's clock is ahead.
             Some((since_ms, _)) => now_ms.max(since_ms.saturating_add(1)),
             None => now_ms,
         };
@@ -70,7 +72,7 @@ impl Aways {
         Some(word)
     }
 
-    /// Another server says what he said to it.
+    /// Records a status that another server received.
     pub(crate) fn hear(&mut self, account: AccountId, (since_ms, why): (u64, Option<String>)) {
         let held = self.0.get(account).map(|(held_ms, said)| (held_ms, &said.why));
         let is_news = held.is_none_or(|held| held < (since_ms, &why));
@@ -79,7 +81,7 @@ impl Aways {
         }
     }
 
-    /// Somebody is attached nowhere any more.
+    /// Forgets an account that has no sessions left.
     pub(crate) fn forget(&mut self, account: AccountId) {
         self.0.forget(account);
     }
@@ -95,7 +97,7 @@ fn word(account: AccountId, since_ms: u64, why: Option<&str>) -> Word {
 }
 
 impl Chat {
-    /// A client of this server says that he is away, or back.
+    /// Handles a status change from a local client.
     pub(crate) fn say_away(&mut self, now: Now, account: AccountId, why: Option<String>) {
         if let Some(word) = self.aways.say(now.wall_ms, account, why) {
             self.words.push(word);
@@ -103,14 +105,15 @@ impl Chat {
         }
     }
 
-    /// Another server says so of one of its clients.
+    /// Handles a status change from another server's client.
     pub(crate) fn away_said(
         &mut self,
         _node: &Node,
         account: AccountId,
         word: (u64, Option<String>),
     ) {
-        // Who is there is told first: a word of somebody else comes too late to be ended by his going.
+        // Presence is sent first, so a status for an absent user is late, and no disconnect would
+        // ever clear it.
         if self.presence.is_attached(account) {
             self.aways.hear(account, word);
             self.sessions.crowds.account_changed(account);
@@ -124,7 +127,7 @@ mod tests {
 
     const PAT: AccountId = AccountId::new(7);
 
-    /// What a server hears of another one's words.
+    /// Delivers one server's events to another.
     fn pass_on(words: &[Word], to: &mut Aways) {
         for word in words {
             to.hear(word.account, postcard::from_bytes(&word.what).unwrap());
@@ -132,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_away_is_so_on_all_servers_since_he_said_it_first() {
+    fn away_status_replicates_with_original_start_time() {
         let (mut one, mut two) = (Aways::default(), Aways::default());
         pass_on(one.say(5, PAT, Some("tea".into())).as_slice(), &mut two);
         assert_eq!((one.of(PAT), two.of(PAT)), (Some((5, "tea")), Some((5, "tea"))));
@@ -144,11 +147,11 @@ mod tests {
     }
 
     #[test]
-    fn a_link_that_comes_up_brings_the_last_word_and_not_an_older_one() {
+    fn new_link_delivers_only_latest_status() {
         let (mut one, mut two) = (Aways::default(), Aways::default());
         one.say(5, PAT, Some("tea".into()));
         pass_on(&one.words(), &mut two);
-        // The link is down, and he comes back at the other server.
+        // The link is down, and the user returns on the other server.
         two.say(9, PAT, None);
         let (ones, twos) = (one.words(), two.words());
         pass_on(&ones, &mut two);
@@ -158,12 +161,12 @@ mod tests {
     }
 
     #[test]
-    fn that_somebody_is_back_does_not_end_that_he_went_again_elsewhere() {
+    fn stale_return_does_not_clear_newer_away_status() {
         let (mut one, mut two) = (Aways::default(), Aways::default());
         one.say(5, PAT, Some("tea".into()));
         one.say(9, PAT, None);
         pass_on(&one.words(), &mut two);
-        // The link is down, he goes again at the other server, and the link comes back.
+        // The link is down, the user goes away again on the other server, and the link recovers.
         two.say(8, PAT, Some("soup".into()));
         let (ones, twos) = (one.words(), two.words());
         pass_on(&ones, &mut two);
@@ -173,12 +176,12 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "each has its time once")]
-    fn somebody_who_is_away_without_a_time_breaks_a_rule() {
+    fn status_without_timestamp_violates_invariant() {
         Aways(LatestAccounts::broken()).assert_invariants();
     }
 
     #[test]
-    fn what_somebody_said_to_two_servers_is_told_by_both_to_one_that_comes() {
+    fn status_set_on_two_servers_is_sent_by_both() {
         let (mut one, mut two) = (Aways::default(), Aways::default());
         pass_on(one.say(5, PAT, Some("tea".into())).as_slice(), &mut two);
         pass_on(two.say(8, PAT, Some("tea".into())).as_slice(), &mut one);

@@ -1,16 +1,15 @@
-//! Clients spread again by themselves: a server that has clearly more of them than the others sends
-//! some on.
+//! Client load balancing: a server with clearly more clients than the others asks some to move.
 //!
-//! After a rolling restart the server that came last has none, since those who left it stay where
-//! they went. Servers tell each other how many clients they have ([`Load`]). One that has more than a
-//! quarter and more than [`BEYOND`] clients above the mean for [`UNEVEN`] asks a few each second to
-//! move to the emptiest one (`Leaving`, as for a stop), until it is at the mean. Nothing moves unless
-//! all linked servers say that they take clients and writes, and a server that comes or goes begins
-//! the time anew.
+//! After a rolling restart the last server has no clients, because clients stay where they moved.
+//! Servers exchange client counts ([`Load`]). A server that exceeds the mean by more than a quarter
+//! and by more than [`EXCESS_TOLERATED`] clients for [`IMBALANCE_DELAY`] asks a few clients per
+//! second to move to the emptiest server (`Leaving`, as at shutdown) until it reaches the mean.
+//! Nothing moves unless all linked servers accept clients and writes, and a server joining or
+//! leaving restarts the timer.
 //!
-//! Clients that came only lately are left alone ([`Timing::settled`](crate::config::Timing)), and so are those that
-//! wait for something. Of the others, those that have asked for nothing for the longest time go first. An account that
-//! was asked is not asked again for [`AGAIN`]: if it comes back, it has its reasons.
+//! Recently attached clients ([`Timing::settled`](crate::config::Timing)) and those waiting for a
+//! response are exempt. Of the rest, the longest idle go first. An account is not asked again for
+//! [`MOVE_COOLDOWN`]: if it returns, it has a reason.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -24,41 +23,41 @@ use crate::types::time::{Now, Time};
 use crate::wire::frame::{Frame, Load};
 use crate::wire::session::{Item, LinkState, Moving, ServerAddr, ServerState};
 
-/// This many clients above the mean are not worth a move.
+/// An excess of up to this many clients over the mean is not worth a move.
 const BEYOND: u64 = 8;
-/// How long it must be uneven, with all servers there.
+/// How long the imbalance must last, with all servers connected.
 const UNEVEN: Duration = Duration::from_secs(10);
-/// How often clients are asked to move…
+/// The interval between batches of move requests.
 const STEP: Duration = Duration::from_secs(1);
-/// … and how many at once: a handful, which no server feels.
+/// The batch size, small enough that no server notices.
 const STEP_CLIENTS: u64 = 5;
-/// How long an account is left alone after it was asked to move.
+/// How long an account is exempt after being asked to move.
 const AGAIN: Duration = Duration::from_secs(3600);
-/// The most accounts remembered here. When full, nobody new is asked.
+/// The maximum number of accounts remembered. At the limit, no others are asked.
 const ASKED_MAX: usize = 65_536;
 
-/// What servers told of their clients, and what is being done about it.
+/// The load that servers reported, and the state of rebalancing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Balance {
-    /// The load that each link was last told, and what it told.
+    /// The load last sent on each link, and the load last received.
     told: BTreeMap<LinkId, Load>,
     heard: BTreeMap<LinkId, Load>,
-    /// Since when there are clearly more clients here than elsewhere.
+    /// Since when this server has been clearly overloaded.
     uneven_since: Option<Time>,
-    /// How many clients were asked to move so far, while that goes on.
+    /// How many clients have been asked to move, while rebalancing is in progress.
     moving: Option<u64>,
     step_at: Time,
     asked: BTreeMap<AccountId, Time>,
 }
 
-/// What is to be done now.
+/// The next rebalancing action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Step {
     /// Nothing.
     Rest,
-    /// Ask a client for each of these to go there.
+    /// Ask one client to move to each of these servers.
     Ask(Vec<LinkId>),
-    /// It is even again. This many were asked to move.
+    /// Balance is restored, after this many move requests.
     Done(u64),
 }
 
@@ -73,7 +72,7 @@ impl Balance {
         self.rest();
     }
 
-    /// Whether that is news to a link, which is told it now.
+    /// Records the load as sent on a link, and returns whether it changed.
     fn tells(&mut self, link: LinkId, load: Load) -> bool {
         self.told.insert(link, load) != Some(load)
     }
@@ -84,8 +83,8 @@ impl Balance {
         Step::Rest
     }
 
-    /// Compares the load of all servers: `mine` is this one's, the others were told over `links`, which are all links
-    /// and their states.
+    /// Compares the servers' loads. `mine` is the local load, and `links` lists all links with
+    /// their states.
     fn look(&mut self, now: Time, mine: Load, links: &[(LinkId, LinkState)]) -> Step {
         let is_ready = |load: &Load| load.state == ServerState::Ready;
         let told = |(link, state): &(LinkId, LinkState)| {
@@ -97,7 +96,7 @@ impl Balance {
         let own = u64::from(mine.clients);
         let servers = others.len() as u64 + 1;
         let all = others.iter().map(|(_, clients)| clients).sum::<u64>() + own;
-        // Times the number of servers, so that the mean need not be rounded.
+        // Scaled by the number of servers to avoid rounding the mean.
         let (own_scaled, beyond) = (own * servers, BEYOND * servers);
         let clearly = own_scaled * 4 > all * 5 && own_scaled > all + beyond;
         if self.moving.is_none() {
@@ -119,8 +118,8 @@ impl Balance {
             return Step::Rest;
         }
         self.step_at = now + STEP;
-        // Each server above the mean gives each one below it a share of what that one lacks. All of them choose by the
-        // same numbers.
+        // Each server above the mean fills a share of each deficit below it. All servers compute
+        // from the same numbers.
         let above: u64 = others.iter().map(|(_, clients)| clients.saturating_sub(mean)).sum();
         others.retain(|(_, clients)| clients * servers < all);
         let share = |clients: u64| ((mean - clients) * excess).div_ceil(above + excess);
@@ -136,12 +135,12 @@ impl Balance {
         Step::Ask(targets)
     }
 
-    /// Whether an account is left alone.
+    /// Whether an account is in its cooldown.
     fn was_asked(&self, now: Time, account: AccountId) -> bool {
         self.asked.get(&account).is_some_and(|at| now.since(*at) < AGAIN)
     }
 
-    /// Notes that an account is asked; false if there is no room to remember it.
+    /// Records a move request. Returns false if the table is full.
     fn ask(&mut self, now: Time, account: AccountId) -> bool {
         if self.asked.len() >= ASKED_MAX {
             self.asked.retain(|_, at| now.since(*at) < AGAIN);
@@ -163,13 +162,13 @@ impl Balance {
 }
 
 impl Chat {
-    /// What this server tells of its clients.
+    /// The load that this server reports.
     fn load(&self, node: &Node) -> Load {
         let clients = u32::try_from(self.sessions.accounts()).unwrap_or(u32::MAX);
         Load { clients, state: node.state() }
     }
 
-    /// Tells a link how many clients are here, if that is news to it.
+    /// Sends the load on a link if it has changed.
     pub(crate) fn tell_load(&mut self, node: &mut Node, link: LinkId) {
         let load = self.load(node);
         if self.balance.tells(link, load) {
@@ -177,7 +176,8 @@ impl Chat {
         }
     }
 
-    /// Tells all links at once: this server takes no clients any more, or takes them again.
+    /// Sends the load on all links immediately, when this server stops or resumes accepting
+    /// clients.
     pub(crate) fn tell_loads(&mut self, node: &mut Node) {
         let links: Vec<LinkId> = node.links.keys().copied().collect();
         for link in links {
@@ -185,7 +185,7 @@ impl Chat {
         }
     }
 
-    /// Asks some clients to move to emptier servers, if it is time to.
+    /// Asks some clients to move to less loaded servers when due.
     pub(crate) fn balance(&mut self, node: &mut Node, now: Now) {
         let settled = node.config.timing.settled;
         if settled.is_zero() || node.links.is_empty() {

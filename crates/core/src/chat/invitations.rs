@@ -1,4 +1,5 @@
-//! Who has used which invitation: an index over the registers. Each new use is checked here: it may be one too many.
+//! An index over the registers of who has used each invitation. New uses are checked against it for
+//! the limit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,12 +7,12 @@ use super::features::invite;
 use super::rooms::Rooms;
 use crate::types::id::{AccountId, RoomId};
 
-/// See the module. A use counts from the moment at which it is written here.
+/// The users of each invitation. A use counts as soon as this server writes it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Invitations(BTreeMap<u128, BTreeSet<AccountId>>);
 
 impl Invitations {
-    /// As the registers have them.
+    /// Builds the index from the registers.
     pub(crate) fn of(rooms: &Rooms) -> Self {
         let mut invitations = Self::default();
         for (about, _, by) in rooms.features(invite::USES, RoomId::cluster()) {
@@ -20,7 +21,7 @@ impl Invitations {
         invitations
     }
 
-    /// Somebody uses an invitation.
+    /// Records a use.
     pub(crate) fn note(&mut self, invitation: u128, account: AccountId) {
         self.0.entry(invitation).or_default().insert(account);
     }
@@ -43,7 +44,7 @@ mod tests {
     use crate::types::time::Key;
 
     #[test]
-    fn who_used_an_invitation_is_known_again_after_a_start() {
+    fn uses_are_rebuilt_after_restart() {
         let (mut rooms, mut noted) = (Rooms::default(), Invitations::default());
         for (invitation, account) in [(5, 16), (5, 32), (6, 16)] {
             let by = AccountId::new(account);

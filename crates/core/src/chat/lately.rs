@@ -1,10 +1,12 @@
-//! Who got in lately, with what password and from where: told to all servers, kept by none.
+//! A cache of recent logins with their passwords and addresses, broadcast to all servers and never
+//! persisted.
 //!
-//! When a server dies, thousands of clients come to the others at once, and each one with only a password would wait
-//! for a slow hash. So servers know a fast hash for people who got in lately. It is made with the cluster's key, and
-//! from the event that set the password, so it does not match a later password. It never reaches a disk.
+//! When a server dies, thousands of clients reconnect at once, and each that has only a password
+//! would wait for a slow hash. Servers therefore cache a fast hash for recent logins. It is keyed
+//! with the cluster's key and includes the event that set the password, so it does not match a
+//! later password. It never reaches a disk.
 //!
-//! The addresses let an account's owner past the brake on wrong passwords ([`super::sessions`]).
+//! The addresses exempt an account's owner from the login throttle ([`super::sessions`]).
 
 use serde::{Deserialize, Serialize};
 
@@ -14,21 +16,22 @@ use crate::types::secret::Secret;
 use crate::types::token::{AddressHash, TokenKey};
 use crate::wire::frame::Word;
 
-/// The number of this [`Word`]. Its bytes are a `(u64, Seen)`: since when, in unix milliseconds.
+/// The number of this [`Word`]. Its payload is `(u64, RecentLogin)`, starting with the time in Unix
+/// milliseconds.
 pub(crate) const LATELY: u16 = 3;
-/// The most addresses remembered of each account: home, work, a phone, and one more.
+/// The maximum number of addresses per account: home, work, a phone and one spare.
 const ADDRESSES_MAX: usize = 4;
 
-/// See the module.
+/// The recent logins of each account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Lately(LatestAccounts<Seen>);
 
-/// What is remembered of an account.
+/// The cache entry of an account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 struct Seen {
-    /// Over the password; `None` if it came in with tokens alone.
+    /// The password's fast hash, or `None` if only tokens were used.
     proof: Option<Proof>,
-    /// From where, the latest last.
+    /// The addresses, most recent last.
     from: Vec<AddressHash>,
 }
 
@@ -37,7 +40,7 @@ struct Seen {
 pub(crate) struct Proof(u128);
 
 impl Proof {
-    /// Of a password of an account, as long as it is the one that this event set.
+    /// Hashes an account's password, bound to the event that set it.
     pub(crate) fn of(key: &TokenKey, account: AccountId, event: Mid, password: &Secret) -> Self {
         let about = [account.to_bytes(), event.to_bytes()].concat();
         let bytes = [about.as_slice(), password.reveal().as_bytes()].concat();
@@ -52,17 +55,17 @@ impl std::fmt::Debug for Proof {
 }
 
 impl Lately {
-    /// Whether an account got in with that password.
+    /// Whether an account recently logged in with this password.
     pub(crate) fn knows(&self, account: AccountId, proof: Proof) -> bool {
         self.0.get(account).is_some_and(|(_, seen)| seen.proof == Some(proof))
     }
 
-    /// Whether it got in from there.
+    /// Whether it recently logged in from this address.
     pub(crate) fn was_at(&self, account: AccountId, from: AddressHash) -> bool {
         self.0.get(account).is_some_and(|(_, seen)| seen.from.contains(&from))
     }
 
-    /// A client got in here; tells what others are to be told, if that is news.
+    /// Records a local login. Returns the event for the other servers if anything changed.
     pub(crate) fn got_in(
         &mut self,
         now_ms: u64,
@@ -79,7 +82,7 @@ impl Lately {
         Some(word(account, since_ms, seen))
     }
 
-    /// Another server tells what it knows.
+    /// Records a login that another server reported.
     pub(crate) fn hear(&mut self, now_ms: u64, word: &Word) {
         let Ok((since_ms, mut seen)) = postcard::from_bytes::<(u64, Seen)>(&word.what) else {
             return;
@@ -88,7 +91,7 @@ impl Lately {
         self.add(since_ms.min(now_ms), word.account, seen);
     }
 
-    /// If the passwords differ, the later one counts. The addresses of both are kept.
+    /// Merges two entries. The later password wins, and the addresses are combined.
     fn add(&mut self, at_ms: u64, account: AccountId, seen: Seen) {
         let Some((held_ms, held)) = self.0.get(account) else {
             return self.0.set(account, at_ms, seen);
@@ -101,7 +104,7 @@ impl Lately {
         self.0.set(account, at_ms.max(held_ms), seen);
     }
 
-    /// What a new link is to be told.
+    /// The events to send to a new link.
     pub(crate) fn words(&self) -> impl Iterator<Item = Word> + '_ {
         self.0.iter().map(|(account, since_ms, seen)| word(account, since_ms, seen))
     }
@@ -134,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_got_in_at_one_server_is_known_at_the_others_until_his_password_changes() {
+    fn login_is_cached_on_all_servers_until_password_changes() {
         let (mut one, mut two) = (Lately::default(), Lately::default());
         let word = one.got_in(5, ANN, Some(proof(1, "tea")), home(1)).unwrap();
         two.hear(9, &word);
@@ -147,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_addresses_are_remembered_and_the_later_password() {
+    fn cache_keeps_latest_addresses_and_password() {
         let mut lately = Lately::default();
         for n in 1..=5 {
             let password = if n == 3 { Some(proof(1, "tea")) } else { None };
@@ -164,12 +167,12 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "each has its time once")]
-    fn somebody_who_got_in_without_a_time_breaks_a_rule() {
+    fn login_without_timestamp_violates_invariant() {
         Lately(LatestAccounts::broken()).assert_invariants();
     }
 
     #[test]
-    fn of_several_addresses_in_one_millisecond_the_last_are_remembered() {
+    fn latest_addresses_win_within_one_millisecond() {
         let mut lately = Lately::default();
         for n in 1..=5 {
             lately.got_in(5, ANN, None, home(n));

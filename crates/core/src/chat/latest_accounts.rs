@@ -1,13 +1,14 @@
-//! What is remembered of accounts since some moment: of the latest only, for there may be a million.
+//! A bounded map of timestamped per-account values. It keeps only the most recent, because there
+//! may be a million accounts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::types::id::AccountId;
 
-/// The most accounts remembered. When full, the oldest is forgotten.
+/// The capacity. When it is reached, the oldest entry is evicted.
 const ACCOUNTS_MAX: usize = 65_536;
 
-/// Something of each account, and since when, in unix milliseconds.
+/// A value per account, with a timestamp in Unix milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct LatestAccounts<T> {
     of: BTreeMap<AccountId, (u64, T)>,
@@ -22,7 +23,7 @@ impl<T> Default for LatestAccounts<T> {
 }
 
 impl<T> LatestAccounts<T> {
-    /// Remembers this of an account, in place of what was known.
+    /// Inserts or replaces an account's value.
     pub(crate) fn set(&mut self, account: AccountId, since_ms: u64, what: T) {
         self.forget(account);
         if self.of.len() >= ACCOUNTS_MAX
@@ -56,7 +57,7 @@ impl<T> LatestAccounts<T> {
 
 #[cfg(test)]
 impl<T> LatestAccounts<T> {
-    /// A time of nobody, which breaks a rule.
+    /// A cache with an orphaned timestamp, which violates an invariant.
     pub(crate) fn broken() -> Self {
         Self { times: BTreeSet::from([(1, AccountId::new(1))]), ..Self::default() }
     }
@@ -67,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_are_remembered_and_the_oldest_makes_room() {
+    fn oldest_entry_is_evicted() {
         let mut latest = LatestAccounts::default();
         let account = |n: usize| AccountId::new(n as u128);
         for n in 0..ACCOUNTS_MAX {
@@ -86,7 +87,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "each has its time once")]
-    fn a_time_of_nobody_breaks_a_rule() {
+    fn orphaned_timestamp_violates_invariant() {
         LatestAccounts::<()>::broken().assert_invariants();
     }
 }

@@ -1,6 +1,6 @@
-//! Where each server listens for programs over TCP, and where its web app is.
+//! Each server's TCP addresses for clients, and the address of its web app.
 //!
-//! A server knows its own addresses by its configuration, and tells them to each server that it links with.
+//! A server takes its own addresses from its configuration, and sends them on each new link.
 
 use std::collections::BTreeMap;
 
@@ -11,17 +11,17 @@ use crate::types::link::main_web_address;
 use crate::wire::frame::Word;
 use crate::wire::session::ServerAddr;
 
-/// The number of this [`Word`], which is of no account and no room. Its bytes are the addresses of its sender,
-/// and from version 4 on also the address of its web app.
+/// The number of this [`Word`], which has no account or room. Its payload is the sender's addresses
+/// and, from version 4 on, the address of its web app.
 pub(crate) const WORD: u16 = 5;
-/// The most addresses of one server that are told.
+/// The maximum number of addresses per server.
 const ADDRESSES_MAX: usize = 4;
-/// The most bytes that an address may have: those of the longest name, and a port.
+/// The maximum length of an address in bytes: the longest hostname and a port.
 const ADDRESS_BYTES_MAX: usize = 260;
 /// The most bytes in the address of a web app.
 const WEB_ADDRESS_BYTES_MAX: usize = "https://".len() + ADDRESS_BYTES_MAX;
 
-/// See the module. Only servers of the configuration are in it.
+/// The addresses of the configured servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Listeners {
     tcp: BTreeMap<Slot, Vec<String>>,
@@ -30,7 +30,7 @@ pub(crate) struct Listeners {
 }
 
 impl Listeners {
-    /// A server listens there, and nowhere else.
+    /// Replaces a server's TCP addresses.
     pub(crate) fn set(&mut self, server: &Slot, mut addresses: Vec<String>) {
         addresses.retain(|address| address.len() <= ADDRESS_BYTES_MAX);
         addresses.truncate(ADDRESSES_MAX);
@@ -56,7 +56,7 @@ impl Listeners {
         main_web_address(self.web.iter().filter_map(|(_, address)| address.as_deref()))
     }
 
-    /// What a new link is to be told of this server, if there is something.
+    /// The event that describes this server to a new link, if there is anything to send.
     pub(crate) fn word(&self, me: &Slot) -> Option<Word> {
         if self.web.is_empty() && !self.tcp.contains_key(me) {
             return None;
@@ -66,7 +66,7 @@ impl Listeners {
         Some(Word { account: AccountId::new(0), room: RoomId::new(0), number: WORD, what })
     }
 
-    /// Takes in the [`Self::word`] of another server.
+    /// Handles another server's [`Self::event_for_new_link`].
     pub(crate) fn receive(&mut self, server: &Slot, word: &Word) {
         let Ok((tcp, rest)) = postcard::take_from_bytes(&word.what) else { return };
         self.set(server, tcp);
@@ -76,7 +76,7 @@ impl Listeners {
         }
     }
 
-    /// What clients are to be told, if there is something.
+    /// The update for clients, if there is anything to send.
     pub(crate) fn told(&self, members: &Members) -> Option<OverTcp> {
         let known = |server: &ServerAddr| {
             self.tcp.get(&server.name).map(|addresses| (server.addr.clone(), addresses.clone()))

@@ -1,15 +1,16 @@
-//! What accounts have read of rooms and is not written yet.
+//! Read markers that are buffered in memory and not persisted yet.
 //!
-//! People read all the time, and each mark that is written stays on every disk for ever. So marks are first only told
-//! to the other servers ([`WORD`]), and to each one that links later. All hold them in memory for half an hour, and
-//! then one of them writes: the first of the configuration, or the next if that one does not. If a server dies, nothing
-//! is lost. If all die at once, half an hour of reading is lost, so a server that stops writes what it holds.
+//! Users read constantly, and every persisted marker stays on every disk forever. Markers are
+//! therefore first only broadcast to the other servers ([`READ_EVENT`]), including those that link
+//! later. All servers buffer them for half an hour, and then one writes them: the first in the
+//! configuration, or the next if it does not. One server's crash loses nothing. If all crash at
+//! once, half an hour of reading is lost, so a server flushes its buffer at shutdown.
 //!
-//! A server may die while it tells the others. So clients repeat their latest marks at the next server, which tells the
-//! others again.
+//! A server may crash during a broadcast, so clients resend their latest markers to the next
+//! server, which broadcasts them again.
 //!
-//! How it is written stands in `marks/write.rs`. Marks of direct messages are written at once, as ever: see
-//! `sessions/shown.rs`.
+//! `read_markers/write.rs` persists them. Markers of direct messages are written immediately: see
+//! `sessions/messages/mark_shown.rs`.
 
 mod write;
 
@@ -26,63 +27,66 @@ use crate::wire::frame::{CHANGES_FROM, Word};
 
 use write::write;
 
-/// The number of a [`Word`] that says how far an account has read a room: a [`Seen`].
+/// The number of the [`Word`] that carries an account's read position in a room, as a [`Seen`].
 pub(crate) const WORD: u16 = 1;
 
-/// How many marks may wait for [`Timing::marks_wait`](crate::config::Timing). Each server that links is told of all of
-/// them.
+/// How many markers can wait the full [`Timing::marks_wait`](crate::config::Timing). Every new link
+/// receives all of them.
 const LONG_HELD_MAX: usize = 10_000;
-/// How long marks wait if there are more than that, or if no linked server holds them, too.
+/// The delay when there are more markers than that, or no linked server also holds them.
 const WRITE_SOON: Duration = Duration::from_secs(60);
-/// How much later each server writes than the one before it in the configuration. Mostly nothing is left to write.
+/// How much later each server writes than its predecessor in the configuration. Usually nothing is
+/// left to write by then.
 const TURN: Duration = Duration::from_secs(2);
-/// How long a mark is held after it was written, while it is not on the disk.
+/// How long a written marker stays buffered while it is not on disk.
 const HOLD_FOR: Duration = Duration::from_secs(600);
-/// When no writes are taken, it is tried again after this.
+/// The retry delay while writes are refused.
 const TRY_AGAIN: Duration = Duration::from_secs(1);
-/// The most marks held, one for each account and room. Beyond that, marks are written at once, and those that other
-/// servers tell are ignored.
+/// The maximum number of buffered markers, one per account and room. Beyond it, local markers are
+/// written immediately and remote ones are ignored.
 const HELD_MAX: usize = 100_000;
-/// The most marks that wait for a room's lines to be read. Beyond that, only the lines they name count as read.
+/// The maximum number of markers waiting for a room's history to load. Beyond it, only the entries
+/// they name count as read.
 const PLACELESS_MAX: usize = 10_000;
 
-/// Who has read, and which room.
+/// The account and the room.
 type Whose = (AccountId, RoomId);
 
-/// See the module.
+/// The buffer of unpersisted read markers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Marks {
     held: BTreeMap<Whose, Held>,
-    /// When something is to be done about each.
+    /// Each marker's deadline.
     ends: BTreeSet<(Time, Whose)>,
-    /// Up to which line an account has read a room whose last lines were not read from the disk yet.
+    /// The last entry read, for rooms whose recent history is not loaded yet.
     placeless: BTreeMap<(RoomId, AccountId), Key>,
-    /// No writes were taken: nothing is written until then. There may be too many marks to try all of them each time.
+    /// Writes were refused and are paused until this time, because there may be too many markers to
+    /// retry them all each tick.
     paused_until: Time,
 }
 
-/// What an account has read of a room.
+/// An account's buffered read position in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Held {
     read: Seen,
     state: State,
-    /// When it is written, or forgotten.
+    /// When it is written or dropped.
     at: Time,
 }
 
-/// How far it has come.
+/// The progress of a buffered marker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum State {
-    /// This server told the others all of it.
+    /// This server has broadcast all of it.
     Told,
-    /// Another server told some of it. The other servers may not all have that.
+    /// Part of it came from another server, and may not have reached all the others.
     Heard,
-    /// It is on its way to the disk.
+    /// It is being written to disk.
     Written,
 }
 
 impl Marks {
-    /// What an account has read of a room.
+    /// An account's read state in a room, stored and buffered.
     pub(crate) fn seen(&self, rooms: &Rooms, (account, room): Whose) -> Seen {
         let mut seen = Seen::known(rooms, room, account);
         if let Some(held) = self.held.get(&(account, room)) {
@@ -91,7 +95,7 @@ impl Marks {
         seen
     }
 
-    /// The same without what only another server has told.
+    /// The read state without what was only received from another server.
     fn told(&self, rooms: &Rooms, (account, room): Whose) -> Seen {
         let mut told = Seen::known(rooms, room, account);
         let held = self.held.get(&(account, room));
@@ -101,21 +105,21 @@ impl Marks {
         told
     }
 
-    /// When this server writes what it hears now, unless another one has done so by then.
+    /// When this server writes a marker received now, unless another server does first.
     fn write_at(&self, node: &Node, now: Now) -> Time {
-        // Servers of the first release ignore what they are told about marks.
+        // First-release servers ignore marker events.
         let is_told = node.links.values().any(|peer| peer.minor >= CHANGES_FROM);
         let is_safe = is_told && self.held.len() < LONG_HELD_MAX;
         in_turn(node, now, if is_safe { Duration::MAX } else { WRITE_SOON })
     }
 
-    /// Takes in what an account has read; false if there is no room for it.
+    /// Buffers a marker. Returns false if the buffer is full.
     fn hold(&mut self, whose: Whose, read: &Seen, state: State, at: Time) -> bool {
         if self.held.len() >= HELD_MAX && !self.held.contains_key(&whose) {
             return false;
         }
         let mut held = self.take(whose).unwrap_or(Held { read: Seen::default(), state, at });
-        // It is written when its time comes, even if more is read until then.
+        // Further reading does not postpone the write.
         held.at = if held.state == State::Written { at } else { at.min(held.at) };
         held.state = state;
         held.read.join(read);
@@ -134,20 +138,21 @@ impl Marks {
         Some(held)
     }
 
-    /// A part of what an account has read is on the disk, and is no longer held. The rest waits anew. Otherwise, for
-    /// somebody who goes on reading, each server would write a little after the one before it.
+    /// Drops the persisted part of a marker and restarts the delay for the rest. Otherwise each
+    /// server would write shortly after the previous one for a user who keeps reading.
     fn written(&mut self, rooms: &Rooms, whose: Whose, at: Time) {
         let Some(held) = self.take(whose) else { return };
         let read = held.read.besides(&Seen::known(rooms, whose.1, whose.0));
         if !read.is_empty() {
-            // This server may be about to go.
+            // This server may be shutting down.
             let is_due = held.at == Time::default();
             let at = if is_due || held.state == State::Written { held.at } else { at };
             self.put(whose, Held { read, at, ..held });
         }
     }
 
-    /// This server may be gone soon: it writes what it holds at the end of the tick, also what others told it.
+    /// Flushes all markers, including remote ones, at the end of the tick, because this server may
+    /// stop soon.
     pub(crate) fn write_soon(&mut self) {
         let all = self.held.iter().filter(|(_, held)| held.state != State::Written);
         let all: Vec<Whose> = all.map(|(whose, _)| *whose).collect();
@@ -158,14 +163,14 @@ impl Marks {
         }
     }
 
-    /// What a server that comes has to be told, since no log says it yet.
+    /// The events for a new link: markers that are in no log yet.
     pub(crate) fn unwritten(&self) -> impl Iterator<Item = Word> + '_ {
         let all = self.held.iter().filter(|(_, held)| held.state != State::Written);
         all.map(|(whose, held)| word(*whose, &held.read))
     }
 
-    /// An account has read a room up to that line. It is marked once the room's last lines are known. False if there is
-    /// no room for it.
+    /// Defers a marker until the room's recent history is loaded. Returns false if too many are
+    /// waiting.
     fn wait_for_lines(&mut self, room: RoomId, account: AccountId, key: Key) -> bool {
         let whose = (room, account);
         let is_held = self.placeless.len() < PLACELESS_MAX || self.placeless.contains_key(&whose);
@@ -198,7 +203,8 @@ impl Marks {
     }
 }
 
-/// This server's turn after this wait, or after [`Timing::marks_wait`](crate::config::Timing) if that is shorter.
+/// This server's staggered deadline after `wait`, which is capped at
+/// [`Timing::marks_wait`](crate::config::Timing).
 fn in_turn(node: &Node, now: Now, wait: Duration) -> Time {
     let wait = wait.min(node.config.timing.marks_wait);
     now.time + wait + TURN * u32::try_from(node.members().place()).unwrap_or(0)
@@ -209,8 +215,8 @@ fn word((account, room): Whose, read: &Seen) -> Word {
 }
 
 impl Chat {
-    /// An account was shown these lines. In a room that it is a member of, it has read all that was there up to
-    /// the last of them.
+    /// Records that these entries were displayed. In a room that the account has joined, everything
+    /// up to the last of them counts as read.
     pub(crate) fn mark_rooms(
         &mut self,
         node: &mut Node,
@@ -248,7 +254,7 @@ impl Chat {
             return;
         }
         let is_news = !read.besides(&known).is_empty();
-        // The server that told the rest may be gone, and the others may not all have heard it.
+        // The server that sent the rest may have died before reaching all the others.
         read.join(&known);
         let read = read.besides(&told);
         self.words.push(word(whose, &read));
@@ -261,14 +267,14 @@ impl Chat {
         }
     }
 
-    /// The last lines of a room are known: marks that waited for them are made.
+    /// Applies the markers that were waiting for a room's recent history.
     pub(crate) fn place_marks(&mut self, node: &mut Node, now: Now, room: RoomId) {
         for (account, key) in self.marks.take_placeless(room) {
             self.mark_room(node, now, (account, room), &[key]);
         }
     }
 
-    /// Another server tells what an account has read there.
+    /// Handles a read marker from another server.
     pub(crate) fn read_elsewhere(&mut self, node: &Node, now: Now, word: &Word) {
         let Ok(read) = postcard::from_bytes::<Seen>(&word.what) else { return };
         let whose = (word.account, word.room);
@@ -282,7 +288,8 @@ impl Chat {
         }
     }
 
-    /// Writes what is due. This is done at the end of a tick, because the callers that make it due have no clock.
+    /// Writes the markers that are due. This runs at the end of a tick, because the callers that
+    /// make them due have no clock.
     pub(crate) fn write_marks(&mut self, node: &mut Node, now: Now) {
         while let Some((at, whose)) = self.marks.ends.first().copied()
             && self.marks.paused_until.max(at) <= now.time

@@ -1,5 +1,5 @@
-//! Gives events their meaning: rooms, people, sessions. It does not know how events reach the other servers: it has
-//! [`crate::node`] write them, and is told what is on the disk.
+//! The chat layer, which interprets events as rooms, users and sessions. It knows nothing of
+//! replication: it has [`crate::node`] write events, and is told what has been persisted.
 
 pub mod access;
 pub(crate) mod accounts;
@@ -46,7 +46,7 @@ use sessions::Sessions;
 use tails::Tails;
 use withheld::Withheld;
 
-/// What a server knows of rooms and people, and the clients attached to it.
+/// A server's state of rooms and users, and its client sessions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Chat {
     pub(crate) rooms: Rooms,
@@ -62,14 +62,14 @@ pub(crate) struct Chat {
     pub(crate) addresses: Addresses,
     pub(crate) invitations: Invitations,
     pub(crate) listeners: Listeners,
-    /// How people reach the cluster: its `chatty://…/#…`, and the addresses of its pages.
+    /// The cluster's public addresses: its `chatty://…/#…` URL and those of its web apps.
     pub(crate) places: Vec<String>,
-    /// What the other servers are told at the end of the tick.
+    /// Ephemeral events to broadcast at the end of the tick.
     pub(crate) words: Vec<Word>,
 }
 
 impl Chat {
-    /// With what the disk holds.
+    /// Builds the state from what was loaded from disk.
     pub(crate) fn new(config: &Config, loaded: &Loaded, now: Now) -> Self {
         let rooms = Rooms::load(loaded);
         Self {
@@ -111,7 +111,7 @@ impl Chat {
         parts.into_iter().flatten().min()
     }
 
-    /// These events are on this server's disk: they count, and are shown.
+    /// Applies and delivers events that have reached this server's disk.
     pub(crate) fn persisted(
         &mut self,
         node: &mut Node,
@@ -155,7 +155,7 @@ impl Chat {
         self.show_withheld(node, now);
     }
 
-    /// The disk answered a question.
+    /// Handles the result of a disk query.
     pub(crate) fn read_done(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         if self.retaining.expects(token) {
             self.retention_read(node, now, rows);
@@ -166,7 +166,7 @@ impl Chat {
         }
     }
 
-    /// Sends the clients to the other servers. What they have read goes before them.
+    /// Sends the clients to other servers, flushing their read markers first.
     pub(crate) fn hand_over(&mut self, node: &mut Node) {
         self.marks.write_soon();
         let servers = node.other_servers();
@@ -174,7 +174,7 @@ impl Chat {
         self.deliver_answer(node, sessions, Item::Leaving(Moving { servers }));
     }
 
-    /// Who owns the cluster: the name he goes by.
+    /// The nickname of the cluster's owner.
     pub(crate) fn owner(&self) -> Option<String> {
         self.rooms.owner.and_then(|owner| self.rooms.nick(owner))
     }

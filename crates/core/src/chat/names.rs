@@ -1,8 +1,9 @@
-//! Who goes by what name. A name has one holder: the first who registered it, or else the first of those who ask for it
-//! now. The others get it with a suffix.
+//! Nickname ownership. A name has one holder: the first to register it, or else the first of its
+//! current claimants. The others get it with a suffix.
 //!
-//! The name of a guest who has been away for long is freed (`sessions/guests.rs`). His claim stays, below all others:
-//! it no longer holds the name, but he can still be found by it.
+//! The name of a long-absent guest is released (`sessions/auth/guest_expiry.rs`). Their claim
+//! remains with the lowest priority: it no longer holds the name, but they can still be found by
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,42 +15,42 @@ use crate::types::id::AccountId;
 use crate::types::name::fold;
 use crate::types::time::{Hlc, Key};
 
-/// The most accounts that a name may mean at a login: its holder, and others who registered it while servers could not
-/// reach each other.
+/// The maximum number of accounts tried for a name at login: its holder, and others who registered
+/// it during a partition.
 const LOGINS_MAX: usize = 3;
 
 /// Derived from the registers, and rebuilt at start.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Names {
-    /// Who claims a name, in any spelling: the first holds it.
+    /// The claims to each folded name. The first one holds it.
     claims: BTreeMap<String, BTreeMap<Claim, AccountId>>,
     /// The registered name of each account that has one.
     registered: BTreeMap<AccountId, (Key, String)>,
-    /// When guests were here last. If that was never noted, it counts as long ago.
+    /// Each guest's last visit. An unrecorded visit counts as long ago.
     used: BTreeSet<(Hlc, AccountId)>,
-    /// Guests whose names were freed, and by what.
+    /// Guests whose names were released, with the event that did it.
     freed: BTreeMap<AccountId, Key>,
 }
 
-/// What an account bases its claim on, and since when.
+/// The kind of a claim, and the event that made it.
 type Claim = (Ground, Key);
 
-/// See [`Claim`]; the better ones first.
+/// The kind of a [`Claim`], strongest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Ground {
     /// It registered the name.
     Registered,
-    /// It asked to go by it.
+    /// It requested the name as its nickname.
     Asked,
-    /// It did, and the name was freed.
+    /// It requested the name, which was later released.
     Freed,
 }
 
-/// The name that an account asked for last, and the event in which it did.
+/// An account's last requested nickname, with the event that requested it.
 pub(super) type Asked<'a> = Option<(Key, &'a str)>;
 
 impl Names {
-    /// An account asks for another name. Returns the accounts whose names change.
+    /// Handles a nickname change. Returns the accounts whose names change.
     pub(super) fn asked(
         &mut self,
         account: AccountId,
@@ -60,12 +61,12 @@ impl Names {
         self.replace(account, before, now)
     }
 
-    /// A guest gets his first name. It is not noted yet when he was here.
+    /// Adds a guest who got their first name and has no recorded visit yet.
     pub(super) fn begins(&mut self, account: AccountId) {
         self.used.insert((Hlc::default(), account));
     }
 
-    /// What is kept about an account has changed. Returns the accounts whose names change.
+    /// Handles a change to an account's registers. Returns the accounts whose names change.
     pub(super) fn kept(
         &mut self,
         account: AccountId,
@@ -100,7 +101,7 @@ impl Names {
         if claims == claimed { BTreeSet::new() } else { self.replace(account, claimed, claims) }
     }
 
-    /// Everything that an account claims.
+    /// All claims of an account.
     fn claims_of(&self, account: AccountId, asked: Asked<'_>) -> Vec<(String, Claim)> {
         let asked = asked.map(|(key, nick)| {
             let is_freed = self.freed.get(&account).is_some_and(|freed| *freed > key);
@@ -160,8 +161,8 @@ impl Names {
 }
 
 impl Rooms {
-    /// The name an account goes by: the one it asked for if it holds that, else the same with a suffix of
-    /// its own.
+    /// An account's nickname: the requested one if it holds that, or else the same with the
+    /// account's suffix.
     pub fn nick(&self, account: AccountId) -> Option<String> {
         let nick = self.wanted_nick(account)?;
         if self.names.holder(nick) == Some(account) {
@@ -170,12 +171,12 @@ impl Rooms {
         Some(format!("{nick}~{}", suffix(account)))
     }
 
-    /// The name an account asked for last.
+    /// The nickname that an account last requested.
     pub fn wanted_nick(&self, account: AccountId) -> Option<&str> {
         self.asked(account).map(|(_, nick)| nick)
     }
 
-    /// The same, with the event in which it did.
+    /// The last requested nickname, with the event that requested it.
     pub(super) fn asked(&self, account: AccountId) -> Asked<'_> {
         match self.register(&RegisterKey::Nick(account)) {
             Some(Register::Nick { key, nick }) => Some((*key, nick.as_str())),
@@ -183,7 +184,7 @@ impl Rooms {
         }
     }
 
-    /// Whose a name is (with its suffix, if it has one).
+    /// Looks up an account by nickname, including any suffix.
     pub fn account(&self, nick: &str) -> Option<AccountId> {
         let Some((nick, end)) = nick.rsplit_once('~') else { return self.names.holder(nick) };
         let name = fold(nick);
@@ -199,14 +200,14 @@ impl Rooms {
         from.next().is_some_and(|(nick, _)| nick.starts_with(&prefix))
     }
 
-    /// Whether nobody else has a name. A registered one is its holder's while he is away, also while he goes
-    /// by another.
+    /// Whether no other account holds a name. A registered name stays reserved while its holder is
+    /// offline or uses another.
     pub(super) fn is_free_for(&self, account: AccountId, nick: &str) -> bool {
         self.names.holder(nick).is_none_or(|holder| holder == account)
     }
 
-    /// Whether somebody else would get a name if its holder asked for it once more: of those who ask, the first has it.
-    /// Whoever has registered it keeps it.
+    /// Whether the holder would lose a name to another claimant by requesting it again, since the
+    /// earliest claim wins. A registered name is never lost.
     pub(super) fn is_awaited(&self, holder: AccountId, nick: &str) -> bool {
         let Some(claims) = self.names.claims.get(&fold(nick)) else { return false };
         let is_registered = claims.keys().any(|(ground, _)| *ground == Ground::Registered);
@@ -220,12 +221,12 @@ impl Rooms {
         self.names.registered.get(&account).map(|(_, name)| name.as_str())
     }
 
-    /// Whether an account has a name that stays its own: else it is a guest's.
+    /// Whether an account has a registered name, and so is not a guest.
     pub(super) fn has_registered(&self, account: AccountId) -> bool {
         self.names.registered.contains_key(&account)
     }
 
-    /// Whom a name may mean at a login, the likeliest first.
+    /// The accounts that a name may refer to at login, most likely first.
     pub(super) fn may_log_in_as(&self, name: &str) -> Vec<AccountId> {
         if name.contains('~') {
             return self.account(name).into_iter().collect();
@@ -241,21 +242,20 @@ impl Rooms {
         accounts
     }
 
-    /// Whether the name that an account asked for last was freed.
+    /// Whether an account's last requested nickname was released.
     pub(super) fn is_freed(&self, account: AccountId) -> bool {
         let freed = self.names.freed.get(&account);
         freed.is_some_and(|freed| self.asked(account).is_none_or(|(key, _)| *freed > key))
     }
 
-    /// Guests who were here last before that moment, or of whom no visit was noted. People who have registered a name
-    /// are left out.
+    /// Unregistered guests whose last visit was before this time or was never recorded.
     pub(super) fn guests_until(&self, last: Hlc) -> impl Iterator<Item = AccountId> + '_ {
         let idle = self.names.used.range(..(last, AccountId::new(0))).map(|(_, account)| *account);
         idle.filter(move |account| !self.has_registered(*account))
     }
 }
 
-/// Six letters that tell accounts which ask for one name apart.
+/// Six characters that distinguish accounts claiming the same name.
 fn suffix(account: AccountId) -> String {
     const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
     let hash = blake3::hash(&account.to_bytes());
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_by_key_holds_a_nick_in_whatever_order_they_arrive() {
+    fn earliest_claim_holds_nick_in_any_arrival_order() {
         let (a, b) = (AccountId::new(1), AccountId::new(2));
         let mut late = Rooms::default();
         claim(&mut late, 2, "Bob", 20);
@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn a_released_nick_goes_to_the_next_who_asked() {
+    fn released_nick_goes_to_next_claimant() {
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
         claim(&mut rooms, 2, "bob", 20);
@@ -330,7 +330,7 @@ mod tests {
         Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at }
     }
 
-    /// Something that is kept about an account.
+    /// Writes one of an account's registers.
     fn keep(rooms: &mut Rooms, account: u128, about: u128, value: &impl Serialize, at: u64) {
         let by = AccountId::new(account);
         let name = RegisterKey::Feature(ACCOUNT, RoomId::own(by), about);
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_registered_name_is_its_holder_s_before_a_guest_s_and_the_first_one_s_before_others() {
+    fn earliest_registration_beats_guests_and_later_registrations() {
         let (guest, late, early) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_many_have_registered_means_three_of_them_at_a_login() {
+    fn login_tries_at_most_three_accounts_per_name() {
         let mut rooms = Rooms::default();
         for (account, at) in (1..=5).zip([50, 40, 30, 20, 10]) {
             claim(&mut rooms, account, "bob", at);
@@ -371,7 +371,7 @@ mod tests {
     }
 
     #[test]
-    fn a_registered_name_stays_with_him_who_goes_by_another() {
+    fn registered_name_stays_reserved_under_another_nick() {
         let bob = AccountId::new(1);
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_awaited_while_another_guest_asks_for_it_and_its_holder_has_not_registered_it() {
+    fn name_is_contested_only_between_guests() {
         let bob = AccountId::new(1);
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn a_freed_name_is_free_until_its_guest_claims_it_anew_and_he_is_found_meanwhile() {
+    fn released_guest_is_found_by_suffix_and_can_reclaim_name() {
         let (bob, other) = (AccountId::new(1), AccountId::new(2));
         let mut rooms = Rooms::default();
         claim(&mut rooms, 1, "bob", 10);
@@ -416,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn when_a_guest_was_here_is_the_same_in_whatever_order_that_comes() {
+    fn last_visit_converges_in_any_order() {
         let guest = AccountId::of_guest(1, 2).bits();
         let (mut one, mut other) = (Rooms::default(), Rooms::default());
         claim(&mut one, guest, "bob", 10);
@@ -424,7 +424,7 @@ mod tests {
         keep(&mut other, guest, USED, &Used::Now, 11);
         claim(&mut other, guest, "bob", 10);
         assert_eq!(one, other);
-        // Of accounts that were there before it is not known, and their names stay.
+        // Older accounts have no recorded visit and keep their names.
         let mut older = Rooms::default();
         claim(&mut older, 5, "ann", 10);
         assert_eq!(older.guests_until(Hlc::from_bits(99)).count(), 0);

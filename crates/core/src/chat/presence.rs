@@ -1,11 +1,10 @@
-//! Who is attached where: told, not logged.
+//! Presence: who is attached where. It is broadcast, not logged.
 //!
-//! Each server tells its own sessions to its links; receivers keep what one server told together
-//! and drop it when that server runs anew or stays away for the grace. Membership of rooms is
-//! durable and does not change because a link or a server died, so nothing here makes join or part
-//! lines.
+//! Each server reports its own sessions on its links. Receivers group entries by server, and drop
+//! them when that server restarts or stays unreachable for the grace period. Room membership is
+//! durable and unaffected by link or server failures, so nothing here produces join or part events.
 //!
-//! - `index.rs`: the same by room
+//! - `index.rs`: the same entries by room
 
 mod index;
 #[cfg(test)]
@@ -24,30 +23,30 @@ use index::Index;
 /// An account that is attached (`None`), or has a room open.
 type Place = (AccountId, Option<RoomId>);
 
-/// The most places in one frame. If there are more, they travel in several frames.
+/// The maximum number of entries per frame. Longer updates are split.
 const PLACES_MAX: usize = 16_384;
-/// The most places kept of one other server. Beyond that, places are not shown.
+/// The maximum number of entries stored per remote server. Further ones are not shown.
 const PLACES_KEPT_MAX: usize = 1 << 20;
 
-/// Who is where.
+/// The presence of users on all servers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Presence {
-    /// How many sessions of this server are at a place.
+    /// The number of local sessions per entry.
     local: BTreeMap<Place, u32>,
-    /// Places whose last session was lost: they show until then.
+    /// Entries whose last session was lost. They stay visible until this time.
     lingering: BTreeMap<Place, Time>,
-    /// The same, by time.
+    /// The lingering entries by deadline.
     linger_ends: BTreeSet<(Time, Place)>,
-    /// What changed here since it was told.
+    /// Local entries that changed since the last broadcast.
     changed: BTreeSet<Place>,
     remote: BTreeMap<Slot, Remote>,
-    /// All of these places by room.
+    /// All entries by room.
     index: Index,
-    /// Accounts that are attached nowhere, since they were last seen.
+    /// Offline accounts, with the time they were last seen.
     gone: LatestAccounts<()>,
 }
 
-/// What another server told.
+/// The entries that another server reported.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Remote {
     origin: Origin,
@@ -57,7 +56,7 @@ struct Remote {
 }
 
 impl Presence {
-    /// A session of this server is at a place.
+    /// Adds a local session's presence.
     pub fn enter(&mut self, account: AccountId, room: Option<RoomId>) {
         let place = (account, room);
         if !self.end_lingering(place) && !self.local.contains_key(&place) {
@@ -67,20 +66,20 @@ impl Presence {
         *self.local.entry(place).or_insert(0) += 1;
     }
 
-    /// Whether the place was lingering; it is no longer.
+    /// Stops an entry from lingering, and returns whether it was.
     fn end_lingering(&mut self, place: Place) -> bool {
         let until = self.lingering.remove(&place);
         until.is_some_and(|until| self.linger_ends.remove(&(until, place)))
     }
 
-    /// Nobody of this server is at a place any more, nor lingers there.
+    /// Removes an entry that has no local session and is not lingering.
     fn vacate(&mut self, place: Place) {
         self.changed.insert(place);
         self.index.remove(place);
     }
 
-    /// A session of this server is there no longer; if its connection was lost (and not ended),
-    /// the place shows until `linger`.
+    /// Removes a local session's presence. If the connection was lost, not closed, the entry stays
+    /// visible until `linger`.
     pub fn leave(&mut self, account: AccountId, room: Option<RoomId>, linger: Option<Time>) {
         let place = (account, room);
         let Some(count) = self.local.get_mut(&place) else { return };
@@ -89,7 +88,7 @@ impl Presence {
             return;
         }
         self.local.remove(&place);
-        // Whoever is attached elsewhere by now is only there.
+        // A user who is already attached elsewhere does not linger here.
         match linger.filter(|_| !self.is_told(&place)) {
             Some(until) => {
                 if let Some(before) = self.lingering.insert(place, until) {
@@ -101,7 +100,7 @@ impl Presence {
         }
     }
 
-    /// A link is up; what an older run of that server told is void.
+    /// Handles a new link. Entries from an earlier run of that server are dropped.
     pub fn link_up(&mut self, slot: &Slot, origin: Origin) {
         match self.remote.get_mut(slot) {
             Some(remote) if remote.origin == origin => remote.away_since = None,
@@ -114,18 +113,18 @@ impl Presence {
         }
     }
 
-    /// A link is down: its people show unchanged until the grace is over.
+    /// Handles a lost link. Its users stay visible for the grace period.
     pub fn link_down(&mut self, now: Now, slot: &Slot) {
         if let Some(remote) = self.remote.get_mut(slot) {
             remote.away_since = Some(now.time);
         }
     }
 
-    /// Another server told.
+    /// Applies another server's update.
     pub fn told(&mut self, slot: &Slot, update: PresenceUpdate) {
         let Some(remote) = self.remote.get_mut(slot) else { return };
         if update.full {
-            // Whoever stays has not moved.
+            // Entries that remain must not count as changed.
             let here: BTreeSet<&Place> = update.here.iter().collect();
             let over = remote.places.iter().filter(|place| !here.contains(place));
             over.for_each(|place| self.index.remove(*place));
@@ -142,14 +141,14 @@ impl Presence {
             }
         }
         for place in update.here {
-            // Whoever is attached elsewhere lingers here no longer.
+            // A user who is attached elsewhere stops lingering here.
             if self.end_lingering(place) {
                 self.vacate(place);
             }
         }
     }
 
-    /// Ends what is over.
+    /// Removes expired entries.
     pub fn expire(&mut self, now: Now, grace: Duration) {
         while let Some((until, place)) = self.linger_ends.first().copied()
             && until <= now.time
@@ -174,7 +173,7 @@ impl Presence {
         lingering.chain(remote).min()
     }
 
-    /// What is to be told of the changes since the last call.
+    /// The updates to broadcast since the last call.
     pub fn changes(&mut self) -> Vec<PresenceUpdate> {
         let changed = std::mem::take(&mut self.changed);
         let (here, gone): (Vec<Place>, Vec<Place>) =
@@ -182,14 +181,14 @@ impl Presence {
         updates(&here, &gone, false)
     }
 
-    /// What a new link is to be told.
+    /// The full state, for a new link.
     pub fn everybody(&self) -> Vec<PresenceUpdate> {
         let here: Vec<Place> = self.local.keys().chain(self.lingering.keys()).copied().collect();
         updates(&here, &[], true)
     }
 
-    /// Where somebody came or went since the last call. Call this in each tick: it also notes when people are gone
-    /// altogether.
+    /// The entries that appeared or disappeared since the last call. Call this every tick: it also
+    /// records when users go offline.
     pub fn take_moved(&mut self, now: Now) -> BTreeSet<(AccountId, Option<RoomId>)> {
         let moved = self.index.take_moved();
         for (account, _) in moved.iter().filter(|(_, room)| room.is_none()) {
@@ -202,23 +201,23 @@ impl Presence {
         moved
     }
 
-    /// Whether an account is attached to any server, or was until less than the grace ago.
+    /// Whether an account is attached to any server, or was within the grace period.
     pub fn is_attached(&self, account: AccountId) -> bool {
         self.index.has((account, None))
     }
 
-    /// Since when an account is attached nowhere, in unix milliseconds, if that is remembered.
+    /// Since when an account has been offline, in Unix milliseconds, if known.
     pub fn gone_since(&self, account: AccountId) -> Option<u64> {
         self.gone.get(account).map(|(since_ms, ())| since_ms)
     }
 
-    /// How many places are known, which is what looking through all of them costs.
+    /// The number of entries, which is the cost of a full scan.
     pub fn places(&self) -> usize {
         let remote = self.remote.values().map(|remote| remote.places.len()).sum::<usize>();
         self.local.len() + self.lingering.len() + remote
     }
 
-    /// Panics unless this server's sessions are exactly at the places told.
+    /// Panics unless the local entries match this server's sessions exactly.
     pub fn assert_invariants(&self, sessions: impl Iterator<Item = (AccountId, Option<RoomId>)>) {
         let mut counted: BTreeMap<Place, u32> = BTreeMap::new();
         for place in sessions {
@@ -237,13 +236,13 @@ impl Presence {
         self.local.contains_key(place) || self.lingering.contains_key(place)
     }
 
-    /// Whether a server that is linked tells of that place.
+    /// Whether a linked server reports this entry.
     fn is_told(&self, place: &Place) -> bool {
         self.remote.values().any(|r| r.away_since.is_none() && r.places.contains(place))
     }
 
-    /// The servers at which an account has a room open (or is attached); `me` is this one. What an unreachable server
-    /// told counts only for people who have not come back elsewhere.
+    /// The servers on which an account has a room open, or is attached; `me` is this one. An
+    /// unreachable server counts only for users who have not reconnected elsewhere.
     pub fn servers(&self, account: AccountId, room: Option<RoomId>, me: &Slot) -> Vec<Slot> {
         let place = (account, room);
         let is_back = self.is_here(&place) || self.is_told(&place);
@@ -266,7 +265,7 @@ impl Presence {
         self.index.accounts(room)
     }
 
-    /// How many those are.
+    /// The number of users who have a room open.
     pub fn count_in(&self, room: RoomId) -> usize {
         self.index.count(room)
     }

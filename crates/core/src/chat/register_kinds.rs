@@ -39,6 +39,6 @@ kept! {
     RESET_RECORD = 22 since 4,
 }
 
-/// What a feature of the next release would keep, for tests.
+/// The number of a hypothetical feature of the next release, for tests.
 #[cfg(any(test, feature = "kit"))]
 pub const LATER: u16 = u16::MAX;

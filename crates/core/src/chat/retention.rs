@@ -1,14 +1,12 @@
-//! What is not kept for ever: floors are set from each room's policy, and what is below them is
-//! erased.
+//! Message retention: sets each room's cutoff from its policy, and erases what is older.
 //!
-//! A floor is a moment: messages whose *ids* are from before it are gone, whatever their stamps, so
-//! that all aliases of a message cross it together. It is an event like any other, so all servers
-//! come to the same one without agreeing on clocks. One server at a time sets it: the first by
-//! rendezvous hash (Thaler and Ravishankar, 1998) of those it is linked to, if its clock is right
-//! and it is linked to a majority. Lines below a floor are not shown from then on. They are erased
-//! once the floor is on a majority of disks: before, its own disk could be lost, and the line be
-//! gone here and shown elsewhere. Register writes that lost go the same way, at the same intervals
-//! (`store/tidy.rs`).
+//! A cutoff is a time. Messages whose *IDs* predate it are gone, whatever their timestamps, so that
+//! all aliases of a message cross it together. It is an ordinary event, so all servers converge on
+//! it without agreeing on clocks. One server at a time sets it: the first by rendezvous hash
+//! (Thaler and Ravishankar, 1998) among the linked ones, if its clock is right and it is linked to
+//! a majority. Older messages are hidden from then on. They are erased once the cutoff is on a
+//! majority of disks; any earlier, its disk could be lost, leaving a message erased here but shown
+//! elsewhere. Superseded register writes are compacted at the same interval (`store/tidy.rs`).
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -22,26 +20,26 @@ use crate::types::event::{Body, Floor, KEEP_MESSAGES_MAX, Retention, first_eight
 use crate::types::id::{AccountId, Mid, ReadToken, RoomId, Slot};
 use crate::types::time::{Hlc, Key, Now, Time};
 
-/// How often to check whether floors have reached a majority, while some have not.
+/// How often to check whether pending cutoffs have reached a majority.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// What is being done about retention.
+/// The progress of retention work.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Retaining {
     /// When the rooms are checked again.
     check_at: Time,
-    /// When to check again whether floors are replicated.
+    /// When to check again whether cutoffs are replicated.
     look_at: Option<Time>,
     /// Rooms still to be checked.
     rooms: VecDeque<RoomId>,
     reading: Option<(ReadToken, RoomId)>,
-    /// Whether a message has moved to another place since a count began: it may be counted twice.
+    /// Whether a message changed position since a count began, so that it may be counted twice.
     pub(crate) moved: bool,
-    /// Floors that are on a majority of disks.
+    /// Cutoffs that are on a majority of disks.
     floors: Floors,
-    /// Whether what is below them is being erased.
+    /// Whether messages before them are being erased.
     sweeping: bool,
-    /// Whether register writes that lost are being erased.
+    /// Whether superseded register writes are being erased.
     tidying: bool,
 }
 
@@ -59,7 +57,7 @@ impl Retaining {
         }
     }
 
-    /// Whether a read of the disk is for a count.
+    /// Whether a disk query belongs to a count.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.reading.is_some_and(|(asked, _)| asked == token)
     }
@@ -85,12 +83,12 @@ impl Chat {
         }
     }
 
-    /// A floor is on this disk.
+    /// Handles a cutoff that has reached this disk.
     pub(crate) fn on_floor(&mut self, now: Now) {
         self.retaining.look_at.get_or_insert(now.time + LOOK);
     }
 
-    /// Takes over the floors that have reached a majority, and erases what is below them.
+    /// Adopts the cutoffs that have reached a majority, and erases what precedes them.
     fn look_at_floors(&mut self, node: &mut Node, now: Now) {
         let mut floors = (*self.retaining.floors).clone();
         let mut waiting = false;
@@ -117,7 +115,7 @@ impl Chat {
         self.retaining.look_at = waiting.then(|| now.time + LOOK);
     }
 
-    /// A step of erasing is on the disk.
+    /// Handles a completed sweep step.
     pub(crate) fn on_swept(&mut self, node: &mut Node, swept: Swept) {
         match swept {
             Swept::Upto(last) => node.broadcast.sweep(self.retaining.floors.clone(), Some(last)),
@@ -125,7 +123,7 @@ impl Chat {
         }
     }
 
-    /// A step of erasing register writes that lost is on the disk.
+    /// Handles a completed compaction step.
     pub(crate) fn on_tidied(&mut self, node: &mut Node, tidied: Tidied) {
         match tidied {
             Tidied::Upto(last) => node.broadcast.tidy(Some(last)),
@@ -133,7 +131,7 @@ impl Chat {
         }
     }
 
-    /// Goes on checking rooms, up to one that needs the disk.
+    /// Checks the remaining rooms until one needs a disk query.
     fn check_rooms(&mut self, node: &mut Node, now: Now) {
         if self.retaining.reading.is_some() {
             return;
@@ -151,10 +149,10 @@ impl Chat {
                 } else {
                     node.time.expired_upto_ms(now.time, now_ms, age_ms)
                 };
-                // A new floor is not written for every message, but when a good part of the age has passed.
+                // Advance the cutoff in steps of a fraction of the age, not for every message.
                 self.set_floor(node, now, room, floor, age_ms / 64);
             }
-            // A few more messages may gather than are kept.
+            // Allow some slack above the message limit.
             if messages > 0
                 && self.rooms.sum(room).messages > messages.saturating_add(messages / 16)
             {
@@ -167,26 +165,27 @@ impl Chat {
 
     fn retention_of(&self, node: &Node, room: RoomId) -> Retention {
         if self.rooms.is_deleted(room) {
-            // Messages that came after the room was deleted are from people who did not know that.
+            // Messages that arrived after the deletion are from users who did not know of it.
             return Retention { age_ms: 1, messages: 0 };
         }
         let keep = self.rooms.retention(room).unwrap_or(node.config.retention);
         Retention { messages: keep.messages.min(KEEP_MESSAGES_MAX), ..keep }
     }
 
-    /// Has a piece of a room counted.
+    /// Queries the disk to count the next part of a room.
     fn count(&mut self, node: &mut Node, room: RoomId, count: Count) {
         let token = self.sessions.read_token();
         self.retaining.reading = Some((token, room));
         node.say(Output::Read(token, Query::Count { room, count }));
     }
 
-    /// The disk told how far a room is counted.
+    /// Handles the result of a counting step.
     pub(crate) fn retention_read(&mut self, node: &mut Node, now: Now, rows: Rows) {
         let Some((_, room)) = self.retaining.reading.take() else { return };
         match rows {
-            // The count is void if the clock or links failed meanwhile, if this run turned out to go on twice, if the
-            // room keeps another number, or if messages have moved. The room is counted again in an hour.
+            // Discard the count if the clock or links failed meanwhile, this run turned out to be
+            // cloned, the room's limit changed, or messages moved. The room is counted again in an
+            // hour.
             Rows::Counted(count)
                 if self.retaining.moved
                     || !self.sets_floor(node, room)
@@ -205,7 +204,7 @@ impl Chat {
         self.check_rooms(node, now);
     }
 
-    /// Whether this server is the one that sets the floor of a room now.
+    /// Whether this server is currently responsible for a room's cutoff.
     pub(super) fn sets_floor(&self, node: &Node, room: RoomId) -> bool {
         let members = node.members();
         let me = &members.me;
@@ -224,9 +223,9 @@ impl Chat {
             && here.into_iter().max_by_key(|slot| score(slot)) == Some(me)
     }
 
-    /// Sets a room's floor, unless it is hardly higher than it was.
+    /// Sets a room's cutoff, unless it would advance by no more than `step_ms`.
     fn set_floor(&mut self, node: &mut Node, now: Now, room: RoomId, ms: u64, step_ms: u64) {
-        // Clocks may differ by the skew: nothing that is being said now may be below.
+        // Allow for clock skew, so that no message being sent now falls before the cutoff.
         let highest = node.clock.told_ms(now).saturating_sub(node.config.timing.max_skew_ms);
         let ms = ms.min(highest);
         if ms <= self.rooms.floor_ms(room).saturating_add(step_ms) {
@@ -238,7 +237,7 @@ impl Chat {
     }
 }
 
-/// Writes a room's floor, which no person says.
+/// Writes a room's cutoff, as an event with no author.
 pub(super) fn write_floor(node: &mut Node, now: Now, room: RoomId, ms: u64) -> Result<Key, String> {
     let nobody = (room, AccountId::new(0), Mid::new(0));
     node.append(now, Hlc::default(), nobody, &Body::Floor(Floor { ms }))

@@ -1,12 +1,12 @@
-//! The rooms as they stand on this server's disk: who is in, who may what. Who goes by what name is in
-//! `chat/names.rs`.
+//! Room state as stored on this server's disk: membership and roles. Nicknames are in
+//! `chat/nicknames.rs`.
 //!
-//! Everything here is a fold over registers ([`crate::store::register`]) and knows nothing of sessions,
-//! links or arrival. The indexes beside the registers are derived and rebuilt at start.
+//! Everything here is a fold over registers ([`crate::store::register`]), independent of sessions,
+//! links and arrival order. The indexes are derived from the registers and rebuilt at startup.
 //!
-//! - `called.rs`: what rooms are called, and which one a name finds
-//! - `inside.rs`: who is in a room and who founded it, where bans and handing over count, too
-//! - `simulated.rs`: what only simulations look at
+//! - `naming.rs`: room names and their resolution
+//! - `membership.rs`: members and founders, taking bans and transfers into account
+//! - `simulated.rs`: accessors for simulations only
 
 pub(crate) mod bans;
 mod called;
@@ -39,29 +39,29 @@ pub(crate) use called::Naming;
 /// Why a request is refused: a code for programs, and a text that says what to do.
 pub(crate) type Refusal = (Why, String);
 
-/// Shared state.
+/// The replicated state of all rooms and accounts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Rooms {
     registers: BTreeMap<RegisterKey, Register>,
     sums: BTreeMap<RoomId, Sum>,
-    /// Accounts joined, by room.
+    /// The members of each room.
     members: BTreeMap<RoomId, BTreeSet<AccountId>>,
-    /// The same, by account.
+    /// The rooms of each account.
     memberships: BTreeMap<AccountId, BTreeSet<RoomId>>,
     pub(super) names: Names,
-    /// The addresses of banned people.
+    /// The addresses of banned users.
     pub(super) bars: Bars,
-    /// Who owns the cluster. Kept here because it is asked for each room that somebody is told of.
+    /// The cluster's owner, cached because it is needed for every room sent to a user.
     pub(super) owner: Option<AccountId>,
     /// Each account's direct-message rooms.
     directs: BTreeMap<AccountId, BTreeSet<RoomId>>,
-    /// How many conversations there are in all.
+    /// The total number of direct conversations.
     conversations: usize,
     /// How many rooms each account has founded.
     founded: BTreeMap<AccountId, usize>,
-    /// How many rooms there are in all.
+    /// The total number of rooms.
     rooms: usize,
-    /// What they are called.
+    /// The index of room names.
     called: Called,
     /// How many accounts have a name.
     accounts: usize,
@@ -70,14 +70,14 @@ pub struct Rooms {
 /// What an event changed besides its register.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Applied {
-    /// Accounts that go by another name now.
+    /// Accounts whose nickname changed.
     pub renamed: BTreeSet<AccountId>,
-    /// Rooms that have another name now, or were deleted.
+    /// Rooms that were renamed or deleted.
     pub called: BTreeSet<RoomId>,
 }
 
 impl Rooms {
-    /// The state on a disk.
+    /// Builds the state from what was loaded from disk.
     pub fn load(loaded: &Loaded) -> Self {
         let mut rooms = Self::default();
         for (room, sum) in &loaded.sums {
@@ -89,7 +89,7 @@ impl Rooms {
         rooms
     }
 
-    /// Takes in a durable event.
+    /// Applies a durable event.
     pub fn apply(&mut self, log: Log, event: &Event) -> Applied {
         match write_of(log, event) {
             Some((RegisterKey::Role(room, _), _))
@@ -102,7 +102,7 @@ impl Rooms {
         }
     }
 
-    /// The sum of a room, as the disk has it now.
+    /// Updates a room's summary to match the disk.
     pub fn set_sum(&mut self, room: RoomId, sum: Sum) {
         if sum.messages == 0 {
             self.sums.remove(&room); // all of it was erased
@@ -131,16 +131,17 @@ impl Rooms {
         self.index(key, before.as_ref(), &value)
     }
 
-    /// A register from nowhere.
+    /// Writes a register without an event.
     #[cfg(test)]
     pub(crate) fn write_for_tests(&mut self, key: RegisterKey, value: Register) -> Applied {
         self.write(key, value)
     }
 
-    /// Keeps the indexes beside a register whose value is `value` now.
+    /// Updates the indexes after a register has changed to `value`.
     ///
-    /// Most features need none: what they keep is read from its register. Those named here decide together with other
-    /// registers who is a member and what a room or a person is called, or are asked for with each room.
+    /// Most features need no index and read their registers directly. Those handled here either
+    /// combine with other registers to determine membership and names, or are needed for every
+    /// room.
     fn index(&mut self, key: RegisterKey, before: Option<&Register>, value: &Register) -> Applied {
         let mut applied = Applied::default();
         match (key, value) {
@@ -197,7 +198,7 @@ impl Rooms {
         applied
     }
 
-    /// What a room is called; `None`: it is not there, or not any more.
+    /// A room's name, or `None` if it does not exist or was deleted.
     pub fn name(&self, room: RoomId) -> Option<&str> {
         match self.registers.get(&RegisterKey::Room(room)) {
             Some(Register::Room { name, .. }) => self.called.name(room, name),
@@ -213,7 +214,7 @@ impl Rooms {
         }
     }
 
-    /// What an account may do in a room. Whoever handed it over stays an op of it.
+    /// An account's rank in a room. A founder who transferred the room remains a moderator.
     pub fn rank(&self, room: RoomId, account: AccountId) -> Rank {
         if self.founder(room) == Some(account) {
             return Rank::Founder;
@@ -225,7 +226,8 @@ impl Rooms {
         }
     }
 
-    /// Whether an account is in a room, and since which event. A ban is not in this: see [`Self::is_member`].
+    /// An account's membership register and the event that wrote it. This ignores bans: see
+    /// [`Self::is_member`].
     pub fn membership(&self, room: RoomId, account: AccountId) -> Option<(Key, &Membership)> {
         match self.registers.get(&RegisterKey::Member(room, account)) {
             Some(Register::Member { key, state }) => Some((*key, state)),
@@ -248,17 +250,17 @@ impl Rooms {
         self.memberships.get(&account).into_iter().flatten().copied()
     }
 
-    /// Public rooms in all.
+    /// The number of rooms, excluding direct conversations.
     pub const fn count(&self) -> usize {
         self.rooms
     }
 
-    /// Accounts that have a name.
+    /// The number of accounts that have a name.
     pub const fn accounts(&self) -> usize {
         self.accounts
     }
 
-    /// Accounts that have a name, behind this one.
+    /// The named accounts after this one, in order.
     pub fn people(&self, after: AccountId) -> impl Iterator<Item = AccountId> + '_ {
         let accounts =
             self.registers.range(RegisterKey::Nick(after)..).map_while(|(key, _)| match key {
@@ -273,7 +275,7 @@ impl Rooms {
         self.founded.get(&account).copied().unwrap_or(0)
     }
 
-    /// Conversations in all.
+    /// The number of direct conversations.
     pub const fn conversations(&self) -> usize {
         self.conversations
     }
@@ -288,7 +290,7 @@ impl Rooms {
         self.sums.len()
     }
 
-    /// Every public room: id and name.
+    /// The ID and name of every room, excluding direct conversations.
     pub fn rooms(&self) -> impl Iterator<Item = (RoomId, &str)> {
         self.registers.iter().filter_map(|(key, value)| match (key, value) {
             (RegisterKey::Room(room), Register::Room { name, .. }) => {
@@ -298,17 +300,18 @@ impl Rooms {
         })
     }
 
-    /// Every room that holds messages: id, and its sum.
+    /// The ID and summary of every room that holds messages.
     pub fn sums(&self) -> impl Iterator<Item = (RoomId, Sum)> + '_ {
         self.sums.iter().map(|(room, sum)| (*room, *sum))
     }
 
-    /// A room's sum.
+    /// A room's summary: its message count and digest.
     pub fn sum(&self, room: RoomId) -> Sum {
         self.sums.get(&room).copied().unwrap_or_default()
     }
 
-    /// Messages of ids up to this unix millisecond are gone from a room; 0: none.
+    /// A room's retention cutoff: messages with IDs up to this Unix millisecond are gone. 0 means
+    /// none.
     pub fn floor_ms(&self, room: RoomId) -> u64 {
         match self.registers.get(&RegisterKey::Floor(room)) {
             Some(Register::Floor { ms, .. }) => *ms,
@@ -316,7 +319,7 @@ impl Rooms {
         }
     }
 
-    /// Every room with a floor: unix milliseconds, and the event that says so.
+    /// Every room that has a cutoff, with its Unix millisecond and the event that set it.
     pub fn floors(&self) -> impl Iterator<Item = (RoomId, u64, Key)> + '_ {
         let least = RegisterKey::Floor(RoomId::new(0));
         self.registers.range(least..).map_while(|(key, value)| match (key, value) {
@@ -325,7 +328,7 @@ impl Rooms {
         })
     }
 
-    /// How long a room's own policy keeps its messages.
+    /// A room's own retention policy.
     pub fn retention(&self, room: RoomId) -> Option<Retention> {
         match self.registers.get(&RegisterKey::Keep(room)) {
             Some(Register::Keep { keep, .. }) => Some(*keep),
@@ -338,7 +341,7 @@ impl Rooms {
         self.directs.get(&account).into_iter().flatten().copied()
     }
 
-    /// With whom an account has its direct messages in that room; `None` for any other room.
+    /// The other party of an account's direct conversation, or `None` for any other room.
     pub fn direct_with(&self, room: RoomId, account: AccountId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Direct(room)) {
             Some(Register::Direct { low, high }) if *low == account => Some(*high),
@@ -347,7 +350,7 @@ impl Rooms {
         }
     }
 
-    /// All that a feature keeps in a room: what each is about, its value, and who wrote it.
+    /// All registers of a feature in a room: subkey, value and writer.
     pub fn features(
         &self,
         feature: u16,
@@ -363,7 +366,7 @@ impl Rooms {
         })
     }
 
-    /// What an account has read of a room.
+    /// What an account has read in a room, according to first-release marks.
     pub fn seen(&self, room: RoomId, account: AccountId) -> Vector {
         match self.registers.get(&RegisterKey::Mark(room, account)) {
             Some(Register::Mark { seen }) => seen.clone(),
@@ -371,8 +374,7 @@ impl Rooms {
         }
     }
 
-    /// What a feature keeps about something in a room, and who wrote it; see
-    /// [`Change`](crate::types::event::Change).
+    /// The value and writer of one feature register; see [`Change`](crate::types::event::Change).
     pub fn feature(&self, feature: u16, room: RoomId, about: u128) -> Option<(&[u8], AccountId)> {
         match self.registers.get(&RegisterKey::Feature(feature, room, about)) {
             Some(Register::Feature { value, by, .. }) => Some((value.as_slice(), *by)),
@@ -380,12 +382,12 @@ impl Rooms {
         }
     }
 
-    /// The event that made a register what it is, if one alone did.
+    /// The event that wrote a register's value, if a single one did.
     pub fn made_by(&self, key: &RegisterKey) -> Option<Key> {
         self.registers.get(key)?.winner()
     }
 
-    /// The key that a write of that register must be above to count.
+    /// The key that a write to this register must exceed to take effect.
     pub fn winner(&self, key: &RegisterKey) -> Option<Key> {
         match self.registers.get(key)? {
             Register::Topic { key, .. }
@@ -411,7 +413,7 @@ mod tests {
     use crate::types::time::Hlc;
 
     #[test]
-    fn rooms_and_who_founded_them_are_counted_in_whatever_order_they_arrive() {
+    fn room_and_founder_counts_are_order_independent() {
         let found = |rooms: &mut Rooms, founder: u128, at: u64| {
             let key = Key { hlc: Hlc::from_bits(at), origin: Origin::new(1), seq: at };
             let founder = AccountId::new(founder);
@@ -439,7 +441,7 @@ mod tests {
     const ROOM: RoomId = RoomId::new(7);
 
     #[test]
-    fn members_are_those_who_joined_and_neither_left_nor_were_kicked() {
+    fn members_exclude_users_who_left_or_were_kicked() {
         let mut rooms = Rooms::default();
         let (ann, bob) = (AccountId::new(1), AccountId::new(2));
         let mut set = |who, at, state: Membership| {
@@ -462,7 +464,7 @@ mod tests {
     }
 
     #[test]
-    fn a_founder_is_above_every_role() {
+    fn founder_outranks_every_role() {
         let mut rooms = Rooms::default();
         let (ann, bob, cid) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
         let value = Register::Room { key: key(1), founder: ann, name: "Tea".into() };
@@ -481,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn a_conversation_is_of_two_and_is_forgotten_with_its_last_message() {
+    fn direct_conversation_has_two_parties_and_ends_with_last_message() {
         let mut rooms = Rooms::default();
         let (ann, bob, cid) = (AccountId::new(1), AccountId::new(2), AccountId::new(3));
         let with = |rooms: &mut Rooms, room, low, high| {
@@ -512,7 +514,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_has_its_own_policy_and_a_floor() {
+    fn room_has_retention_policy_and_cutoff() {
         let mut rooms = Rooms::default();
         assert_eq!((rooms.retention(ROOM), rooms.floor_ms(ROOM)), (None, 0));
         let keep = Retention { age_ms: 5, messages: 6 };
@@ -526,7 +528,7 @@ mod tests {
     }
 
     #[test]
-    fn a_feature_finds_what_it_keeps_about_something_in_a_room() {
+    fn feature_register_is_found_by_subkey() {
         let mut rooms = Rooms::default();
         let name = RegisterKey::Feature(3, ROOM, 9);
         let ann = AccountId::new(1);
@@ -541,7 +543,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_loaded_with_its_registers_and_sums() {
+    fn load_restores_registers_and_summaries() {
         let topic = Register::Topic { key: key(1), text: "tea".into() };
         let loaded = Loaded {
             registers: vec![(RegisterKey::Topic(ROOM), topic)],
@@ -554,14 +556,14 @@ mod tests {
     }
 
     #[test]
-    fn founders_of_several_rooms_are_counted_with_each() {
+    fn founder_count_follows_each_room() {
         let mut rooms = Rooms::default();
         let (ann, bob) = (AccountId::new(1), AccountId::new(2));
         for n in 0..3 {
             let value = Register::Room { key: key(9), founder: ann, name: String::new() };
             rooms.write(RegisterKey::Room(RoomId::new(n)), value);
         }
-        // One of them was bob's before.
+        // Bob turns out to have created one of them first.
         let value = Register::Room { key: key(5), founder: bob, name: String::new() };
         rooms.write(RegisterKey::Room(RoomId::new(0)), value);
         assert_eq!((rooms.founded(ann), rooms.founded(bob), rooms.count()), (2, 1, 3));

@@ -1,17 +1,19 @@
-//! The last lines of the rooms that somebody here follows: what is new to people is counted from these.
+//! A cache of the recent history of followed rooms, from which unread counts are computed.
 //!
-//! They are read from the disk when a room is first needed, and kept up to date with what comes to the disk
-//! from then on. What comes while they are read is taken in after that. Where it is not certain any more what
-//! the last lines are, they are forgotten, and read again when they are needed.
+//! A room is loaded from disk when first needed, and then updated as events are persisted. Events
+//! that arrive during the load are applied after it. When a room's latest messages become
+//! uncertain, it is evicted and reloaded on demand.
 //!
-//! A message that servers took twice has several keys, and whoever has seen one of them has read it. The disk
-//! tells only the first here: of the others those are known that came while the room was held.
+//! A message that servers accepted twice has several keys, and seeing any of them counts as reading
+//! it. The disk returns only the first; the others are known only if they arrived while the room
+//! was cached.
 //!
-//! What a line says is not held, but which words it has that somebody wants to be called by. A word that is younger
-//! than what is held was not looked for there: for whoever has news in that room it is read again.
+//! Message text is not cached, only which highlight words it contains. A word added after a room
+//! was loaded has not been searched for there, so the room is reloaded for a user who has unread
+//! messages in it.
 //!
-//! - `tail.rs`: the lines of one room, and how many of them are new to somebody
-//! - `reader.rs`: who that is: to whom a line is new, and whom it calls, depends on settings, too
+//! - `room_history.rs`: one room's messages, and how many are unread for a user
+//! - `reader.rs`: a user and the settings that determine their unread and mention counts
 
 mod reader;
 mod tail;
@@ -33,50 +35,53 @@ pub(crate) use reader::Reader;
 pub(crate) use tail::Unread;
 use tail::{LINES_MAX, News, Said, Tail, read};
 
-/// The most lines held of a room if all of the last [`LINES_MAX`] are from people whom somebody ignores. What is new to
-/// him stands above these.
+/// The maximum number of messages cached for a room whose last [`LINES_MAX`] are all from users
+/// that someone ignores. That user's unread messages are further back.
 const DEEP_LINES_MAX: usize = 5 * LINES_MAX;
-/// The most rooms of which that many are held.
+/// The maximum number of rooms cached to that depth.
 const DEEP_MAX: usize = 512;
-/// The most rooms held: some 110 MiB if all are full. Beyond that, the one that was last needed longest ago goes.
+/// The maximum number of cached rooms, about 110 MiB if all are full. The least recently used is
+/// evicted.
 const ROOMS_MAX: usize = 8192;
-/// The most rooms read from the disk at the same time. Others wait.
+/// The maximum number of rooms loaded concurrently. Others wait.
 const READS_MAX: usize = 32;
-/// The most changes remembered of a room while it is read. If there are more, it is read again.
+/// The maximum number of changes buffered while a room loads. If there are more, it is loaded
+/// again.
 const NEWS_MAX: usize = 1024;
 
-/// See the module.
+/// The recent history of followed rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Tails {
     held: BTreeMap<RoomId, Tail>,
-    /// The same, by when each was needed last.
+    /// The cached rooms by last use.
     order: BTreeSet<(u64, RoomId)>,
-    /// How often any room was needed so far.
+    /// A counter of uses, which orders them.
     needs: u64,
     reading: BTreeMap<RoomId, Reading>,
-    /// Rooms to be read, each once.
+    /// Rooms waiting to be loaded, without duplicates.
     queue: VecDeque<RoomId>,
     queued: BTreeSet<RoomId>,
     /// Rooms of which [`DEEP_LINES_MAX`] lines are held.
     deep: BTreeSet<RoomId>,
-    /// All words by which anybody ever wanted to be called. There are no more of them than settings that are kept.
+    /// Every highlight word that any user has ever set. Their number is bounded by the stored
+    /// settings.
     words: Words,
 }
 
-/// A room that is being read.
+/// A room that is being loaded.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Reading {
     token: ReadToken,
-    /// What happened since, in order.
+    /// The changes since the load started, in order.
     news: Vec<News>,
-    /// Whether what is read is of no use any more.
+    /// Whether the result must be discarded.
     is_stale: bool,
-    /// The last word that is looked for in all of it.
+    /// The number of the last highlight word that is searched for in all of it.
     words: usize,
 }
 
 impl Tails {
-    /// With the words that a disk holds.
+    /// An empty cache with the highlight words stored on disk.
     pub(crate) fn load(loaded: &Loaded) -> Self {
         let mut tails = Self::default();
         for (key, value) in &loaded.registers {
@@ -89,15 +94,15 @@ impl Tails {
         tails
     }
 
-    /// A setting was made or taken back. If it is a word, it is looked for from now on, also when it was taken back:
-    /// its person may want it again.
+    /// Handles a changed setting. A highlight word is searched for from now on, even if it was
+    /// removed, because its user may add it again.
     pub(crate) fn learn(&mut self, setting: &[u8]) {
         if let Ok((Setting::Word(word), _)) = postcard::from_bytes::<(Setting, Switch)>(setting) {
             self.words.insert(&word);
         }
     }
 
-    /// Somebody with these settings.
+    /// A reader for an account with these settings.
     pub(crate) fn reader(&self, account: AccountId, settings: &Settings) -> Reader {
         Reader::of(account, settings, &self.words)
     }
@@ -106,7 +111,7 @@ impl Tails {
         self.held.get(&room)
     }
 
-    /// Whether the last lines of a room with that many messages are here. If not, they will be read.
+    /// Whether a room with this many messages is cached. If not, it is queued for loading.
     pub(crate) fn want(&mut self, room: RoomId, messages: u64) -> bool {
         if self.need(room) {
             return true;
@@ -114,7 +119,7 @@ impl Tails {
         if self.reading.contains_key(&room) {
             return false;
         }
-        // Whoever waits for a room that is to be read is told when it was.
+        // A queued room must complete its load, which notifies those waiting for it.
         if messages == 0 && !self.queued.contains(&room) {
             self.hold(room, Tail { words: self.words.last(), ..Tail::default() });
             return true;
@@ -129,7 +134,7 @@ impl Tails {
         }
     }
 
-    /// The next room to read now.
+    /// The next room to load now.
     fn dequeue(&mut self) -> Option<RoomId> {
         if self.reading.len() >= READS_MAX {
             return None;
@@ -139,7 +144,7 @@ impl Tails {
         Some(room)
     }
 
-    /// Notes that a room is needed, if it is here.
+    /// Marks a room as used, and returns whether it is cached.
     fn need(&mut self, room: RoomId) -> bool {
         let Some(tail) = self.held.get_mut(&room) else { return false };
         self.order.remove(&(tail.needed, room));
@@ -165,7 +170,7 @@ impl Tails {
         }
     }
 
-    /// A message is on the disk.
+    /// Applies a message that has reached the disk.
     pub(crate) fn take_in(&mut self, entry: &Entry, outcome: Outcome) {
         let room = entry.event.room;
         if !self.held.contains_key(&room) && !self.reading.contains_key(&room) {
@@ -192,7 +197,7 @@ impl Tails {
         }
     }
 
-    /// Messages of ids up to that moment are gone from a room.
+    /// Applies a room's new retention cutoff.
     pub(crate) fn cut(&mut self, room: RoomId, floor_ms: u64) {
         if let Some(reading) = self.reading.get_mut(&room) {
             reading.is_stale = true;
@@ -203,7 +208,7 @@ impl Tails {
         }
     }
 
-    /// Lines of a room count that did not until now: it is read again when it is needed.
+    /// Evicts a room in which previously uncounted messages now count. It is reloaded on demand.
     pub(crate) fn read_again(&mut self, room: RoomId) {
         if let Some(reading) = self.reading.get_mut(&room) {
             reading.is_stale = true;
@@ -211,7 +216,7 @@ impl Tails {
         self.forget(room);
     }
 
-    /// The same, with more lines than of other rooms from now on.
+    /// Evicts a room, and caches more of its history from now on.
     pub(crate) fn read_deeper(&mut self, room: RoomId) {
         if self.deep.len() >= DEEP_MAX {
             self.deep.retain(|deep| self.held.contains_key(deep));
@@ -221,12 +226,12 @@ impl Tails {
         }
     }
 
-    /// The most lines to hold of a room.
+    /// The maximum number of messages to cache for a room.
     fn depth(&self, room: RoomId) -> usize {
         if self.deep.contains(&room) { DEEP_LINES_MAX } else { LINES_MAX }
     }
 
-    /// Whether a read of the disk is for this.
+    /// Whether a disk query belongs to this cache.
     pub(crate) fn expects(&self, token: ReadToken) -> bool {
         self.room_of(token).is_some()
     }
@@ -236,7 +241,7 @@ impl Tails {
         reading.find(|(_, reading)| reading.token == token).map(|(room, _)| *room)
     }
 
-    /// A room was read; false if it must be read again.
+    /// Completes a room's load. Returns false if it must be loaded again.
     fn was_read(&mut self, room: RoomId, mut tail: Tail) -> bool {
         let Some(Reading { news, is_stale, words, .. }) = self.reading.remove(&room) else {
             return false;
@@ -266,7 +271,7 @@ impl Tails {
 }
 
 impl Chat {
-    /// Reads the rooms that are wanted, as many as may be read at once.
+    /// Starts loading queued rooms, up to the concurrency limit.
     pub(crate) fn read_tails(&mut self, node: &mut Node) {
         while let Some(room) = self.tails.dequeue() {
             let token = self.sessions.read_token();
@@ -280,7 +285,7 @@ impl Chat {
         }
     }
 
-    /// The disk told the last lines of a room.
+    /// Handles a room's recent history from the disk.
     pub(crate) fn tail_read(&mut self, node: &mut Node, now: Now, token: ReadToken, rows: Rows) {
         let Some(room) = self.tails.room_of(token) else { return };
         let tail = match rows {
@@ -288,7 +293,7 @@ impl Chat {
                 let lines = self.withheld.sift(node, lines);
                 Tail::of(&lines, has_older, &self.tails.words)
             }
-            // Whoever waits for the room is told it all the same, with what comes from now on.
+            // Those waiting for the room still get it, with the messages from now on.
             Rows::Failed(why) => {
                 let what = format!("could not read the latest messages of {room}: {why}");
                 node.log(Severity::Error, what);

@@ -1,28 +1,32 @@
-//! Lines that wait until this server knows who may not read them.
+//! Withholds messages until this server knows who may not read them.
 //!
-//! Logs have no order among each other: a server that catches up may get a line before the ban that its writer's
-//! server knew, and would show it to who was banned. So each line of a room that is not open names the newest changes
-//! of who may read there ([`Besides::access`](crate::types::event::Besides::access)): the newest of all, and every one
-//! that some server may lack. A server that lacks one of them keeps the line back. It is on the disk, passed on and
-//! acknowledged as ever, and nobody is shown it or has it counted.
+//! Logs are not ordered relative to each other. A server that is catching up may receive a message
+//! before a ban that the sender's server knew of, and would show it to the banned user. Each
+//! message in a private room therefore names the latest access changes
+//! ([`Besides::access`](crate::types::event::Besides::access)): the newest one, and every one that
+//! some server may lack. A server that lacks one withholds the message. It is still stored,
+//! forwarded and acknowledged, but neither shown nor counted.
 //!
-//! A suspension takes reading away in all rooms, and another owner of the cluster does so in those that the old one
-//! never joined. Both are kept in the cluster's own room, and lines name them only while some server may lack them.
+//! A suspension revokes access to all rooms, and a change of the cluster's owner revokes it for
+//! rooms that the old owner never joined. Both are stored in the cluster's own room, and messages
+//! name them only while some server may lack them.
 //!
-//! The same goes for revocations, which end tokens: a revoked device, a new password, or a guest's first password.
-//! Messages name those of all accounts, because the accepting server may not know every member of the room yet. Direct
-//! messages name suspensions and revocations too.
+//! The same goes for revocations, which end tokens: a revoked device, a new password, or a guest's
+//! first password. Messages name those of all accounts, because the accepting server may not know
+//! every member of the room yet. Direct messages name suspensions and revocations too.
 //!
-//! All later lines of that log wait behind it, because to a client a line proves that it has those before it. That
-//! costs little. The server that wrote the line has all that it names, and passes that on. So only lines of a server
-//! that died, whose log has ended, wait for long.
+//! All later entries of that log wait behind a withheld one, because a client takes an entry as
+//! proof that it has the earlier ones. This is cheap: the server that wrote the message has
+//! everything it names and forwards that. Only entries of a crashed server, whose log has ended,
+//! wait long.
 //!
-//! What waits is shown when all that it names is here. It is also shown when all servers have been linked for a while
-//! and none has the missing change: then nobody was put out by it. After a start nothing is known to wait; each line
-//! that is read from the disk is looked at, and waits from then on.
+//! A message is released when everything it names has arrived. It is also released when all servers
+//! have been linked for a while and none has the missing change, which then removed nobody. Nothing
+//! is known to be withheld after a restart, so each entry read from disk is checked, and withheld
+//! from then on.
 //!
-//! A message counts as replicated only together with all that its line names. Otherwise the loss of a few disks could
-//! leave it on servers that may not show it.
+//! A message counts as replicated only together with everything it names. Otherwise losing a few
+//! disks could leave it only on servers that cannot show it.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -44,50 +48,55 @@ use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// The most lines that wait. For more, only their rooms are remembered, and read again later.
+/// The maximum number of withheld entries. Beyond it only their rooms are remembered, to be reread
+/// later.
 const LINES_MAX: usize = 10_000;
-/// The most rooms whose newest changes are held. For others they are looked up when something is said there.
+/// The maximum number of rooms whose latest access changes are cached. For others they are looked
+/// up on the next message.
 const ROOMS_MAX: usize = 4096;
-/// A change that no server has after all were linked for this long is lost. They tell what they hold within a second.
+/// A change that no server has after all were linked this long is lost. Servers report what they
+/// hold within a second.
 const LOST_AFTER: Duration = Duration::from_secs(10);
-/// The most own lines that wait until what they name is replicated. Beyond that, lines are answered without waiting for
-/// that.
+/// The maximum number of local messages waiting for their dependencies to replicate. Beyond it,
+/// messages are acknowledged without waiting.
 const OWN_MAX: usize = 4096;
 
-/// See the module.
+/// The withheld entries, and the access changes that new messages must name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Withheld {
-    /// The lines that wait, by log and number.
+    /// The withheld entries, by log and sequence number.
     logs: BTreeMap<Log, BTreeMap<u64, Waiting>>,
-    /// How many lines wait in all.
+    /// The total number of withheld entries.
     lines: usize,
-    /// Rooms with lines that wait and did not fit, and the least place of those.
+    /// Rooms with withheld entries that did not fit, and the lowest key of those.
     left_out: BTreeMap<RoomId, Key>,
-    /// Changes of who may read that are on the disk, and being taken in.
+    /// Access changes that are on disk but still being applied.
     coming: BTreeSet<EventId>,
-    /// What clients were last told that they have, and what was on the disk then. All clients share this one copy.
+    /// The last durable vector, and the vector derived from it for clients. All clients share this
+    /// copy.
     told: Option<(Arc<Vector>, Arc<Vector>)>,
-    /// What no server has any more.
+    /// Events that no server has any more.
     lost: Vector,
-    /// Since when all servers are linked and have no more than this one, and nothing has come to wait.
+    /// Since when all servers have been linked with nothing that this one lacks, and no entry was
+    /// newly withheld.
     all_here: Option<Time>,
-    /// Where each log last changed who may read in a room; for [`RoomId::cluster`], in all rooms.
+    /// Each log's last access change per room. [`RoomId::cluster`] stands for all rooms.
     changes: BTreeMap<RoomId, BTreeMap<Log, Key>>,
     /// The last revocation in each log.
     revocations: BTreeMap<Log, Key>,
-    /// Lines of this server's own log, and what they name that is not replicated yet.
+    /// Messages in this server's log, with their dependencies that are not replicated yet.
     own: VecDeque<(u64, Vec<EventId>)>,
 }
 
-/// A line that waits.
+/// A withheld entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Waiting {
     line: Line,
-    /// Where it stood before, if it moved.
+    /// Its previous position, if it moved.
     from: Option<Key>,
 }
 
-/// Whether an event may end that somebody reads in a room.
+/// Whether an event may revoke a user's read access to a room.
 const fn changes_access(event: &Event) -> bool {
     matches!(event.kind, Change::KIND | Kick::KIND | Leave::KIND)
 }
@@ -120,14 +129,14 @@ impl Withheld {
         self.logs.is_empty() && self.left_out.is_empty()
     }
 
-    /// Whether that line waits, also if it did not fit.
+    /// Whether an entry is withheld, including one that did not fit.
     pub(crate) fn has(&self, node: &Node, line: &Line) -> bool {
         let event = line.key().event();
         self.logs.get(&event.log).is_some_and(|lines| lines.contains_key(&event.seq))
             || (!self.left_out.is_empty() && self.lacks(node, line))
     }
 
-    /// These events are on the disk. What they change of who may read counts when all of them are taken in.
+    /// Starts applying a persisted batch. Its access changes count once the whole batch is applied.
     pub(crate) fn take_in(&mut self, batch: &Batch) {
         for entry in batch.entries.iter().filter(|entry| changes_access(&entry.event)) {
             self.coming.insert(entry.event.id(entry.log));
@@ -138,12 +147,12 @@ impl Withheld {
         }
     }
 
-    /// The events given to [`Self::take_in`] are taken in now.
+    /// Completes the batch given to [`Self::begin_batch`].
     pub(crate) fn was_taken_in(&mut self) {
         self.coming.clear();
     }
 
-    /// Whether a line names something that does not count here yet.
+    /// Whether an entry names a change that is not in effect here yet.
     fn lacks(&self, node: &Node, line: &Line) -> bool {
         if !matches!(line.event.kind, Msg::KIND | Direct::KIND) || bug!(WithheldShown) {
             return false;
@@ -156,12 +165,12 @@ impl Withheld {
         !line.event.besides().access.iter().all(is_here)
     }
 
-    /// The first line of a log that waits.
+    /// The first withheld entry of a log.
     fn first(&self, log: Log) -> Option<u64> {
         self.logs.get(&log)?.keys().next().copied()
     }
 
-    /// Keeps a line back that is not to be shown yet; tells whether it does.
+    /// Withholds an entry if it cannot be shown yet, and returns whether it did.
     pub(crate) fn keep_back(&mut self, node: &Node, line: &Line, from: Option<Key>) -> bool {
         let event = line.key().event();
         let is_behind = self.first(event.log).is_some_and(|first| first < event.seq);
@@ -172,7 +181,7 @@ impl Withheld {
         waits
     }
 
-    /// Has a line wait, or remembers where it is.
+    /// Stores a withheld entry, or only its position if it does not fit.
     fn put(&mut self, line: &Line, from: Option<Key>) {
         let key = line.key();
         if self.lines >= LINES_MAX {
@@ -188,7 +197,7 @@ impl Withheld {
         }
     }
 
-    /// Of lines that were read from the disk, those that may be shown; the others wait.
+    /// Filters entries read from disk down to those that can be shown, and withholds the rest.
     pub(crate) fn sift(&mut self, node: &Node, mut lines: Vec<Line>) -> Vec<Line> {
         lines.retain(|line| {
             let lacks = self.lacks(node, line) && !bug!(WithheldRead);
@@ -200,7 +209,8 @@ impl Withheld {
         lines
     }
 
-    /// What clients may be told that they have: what is on the disk, up to the first line of each log that waits.
+    /// The vector that clients can be told they have: the durable one, up to each log's first
+    /// withheld entry.
     pub(crate) fn shown(&mut self, durable: &Arc<Vector>) -> Arc<Vector> {
         if self.logs.is_empty() {
             return Arc::clone(durable);
@@ -219,7 +229,7 @@ impl Withheld {
         shown
     }
 
-    /// Takes out the lines that may be shown now, each log's in their order.
+    /// Removes the entries that can be shown now, in order within each log.
     fn take_ready(&mut self, node: &Node, now: Now) -> Vec<(Line, Option<Key>)> {
         let all_here = node.has_all_there_is().then(|| self.all_here.unwrap_or(now.time));
         self.all_here = all_here;
@@ -283,8 +293,8 @@ impl Withheld {
         others.into_iter().map(Key::event).collect()
     }
 
-    /// Where each log last changed who may read in a room. Not this server's own log: whoever has a line also has what
-    /// stands before it there.
+    /// Each log's last access change in a room. This server's own log is omitted, because whoever
+    /// has an entry also has its predecessors.
     fn changes_elsewhere(&mut self, rooms: &Rooms, node: &Node, room: RoomId) -> Vec<Key> {
         if self.changes.len() >= ROOMS_MAX && !self.changes.contains_key(&room) {
             self.changes.pop_first();
@@ -294,14 +304,15 @@ impl Withheld {
         changes.iter().filter(|(log, _)| **log != own).map(|(_, key)| *key).collect()
     }
 
-    /// A line of this server's own log names these.
+    /// Records the dependencies of a message in this server's log.
     pub(crate) fn is_said(&mut self, node: &Node, seq: u64, access: Vec<EventId>) {
         if !is_replicated(node, &access) && self.own.len() < OWN_MAX {
             self.own.push_back((seq, access));
         }
     }
 
-    /// Given that this many events of this server's own log are replicated, how many are so with all that they name.
+    /// Given that this server's log is replicated up to `upto`, how far it is replicated together
+    /// with all dependencies.
     pub(crate) fn vouched(&mut self, node: &Node, upto: u64) -> u64 {
         while let Some((seq, access)) = self.own.front() {
             if !is_replicated(node, access) {
@@ -334,7 +345,7 @@ fn is_everywhere(node: &Node, event: EventId) -> bool {
 }
 
 impl Chat {
-    /// Shows what waited and need not any more.
+    /// Delivers the entries that no longer need to be withheld.
     pub(crate) fn show_withheld(&mut self, node: &mut Node, now: Now) {
         if self.withheld.is_empty() {
             return;
@@ -369,7 +380,7 @@ mod tests {
 
     const LOG: Log = Log::of(Origin::new(1));
 
-    /// That line of a log.
+    /// The entry with this sequence number.
     fn line(seq: u64, body: Vec<u8>) -> Line {
         let (room, actor, mid) = (RoomId::new(1), AccountId::new(1), Mid::new(seq.into()));
         let (hlc, kind) = (Hlc::from_bits(seq), Msg::KIND);
@@ -378,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn while_a_line_waits_all_clients_are_told_the_same_and_hold_it_once() {
+    fn clients_share_one_vector_while_an_entry_is_withheld() {
         let (mut withheld, durable) =
             (Withheld::default(), Arc::new([(LOG, 9)].into_iter().collect()));
         let mut told = Vec::new();
@@ -396,7 +407,7 @@ mod tests {
         (Node::new(kit::config(1, 1), &Loaded::default(), SINCE, Rng::new(1), now), now)
     }
 
-    /// A line that names these.
+    /// A message with these dependencies.
     fn names(access: Vec<EventId>) -> Line {
         let said = Body::Msg(Msg { nick: "zoe".into(), text: "he is gone".into() });
         let besides = Besides { access, ..Besides::default() };
@@ -404,11 +415,11 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_does_not_fit_among_those_that_wait_is_kept_back_and_not_counted() {
+    fn overflowing_entry_is_still_withheld() {
         let (node, _) = node();
         let (ban, mut full) =
             (EventId { log: LOG, seq: 4 }, Withheld { lines: LINES_MAX, ..Withheld::default() });
-        // One before it in its log waits.
+        // An earlier entry of its log is withheld.
         full.logs.insert(LOG, [(3, Waiting { line: names(vec![ban]), from: None })].into());
         let mut waits = |line: Line| [full.keep_back(&node, &line, None), full.has(&node, &line)];
         assert_eq!(waits(names(vec![ban])), [true; 2]);
@@ -416,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_are_told_that_they_have_a_line_as_soon_as_it_waits_no_more() {
+    fn shown_vector_advances_on_release() {
         let ((node, now), mut withheld) = (node(), Withheld::default());
         let [ban, kick] = [8, 9].map(|n| EventId { log: Log::of(Origin::new(n)), seq: 1 });
         withheld.put(&names(vec![ban]), None);
@@ -429,7 +440,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_are_bounded_of_which_the_changes_are_held() {
+    fn access_change_cache_is_bounded() {
         let ((node, _), mut withheld, mut rooms) = (node(), Withheld::default(), Rooms::default());
         let room = RoomId::new(u128::MAX);
         let value = postcard::to_allocvec(&Door::Invited).unwrap();
@@ -444,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn own_lines_are_bounded_that_wait_for_what_they_name() {
+    fn own_pending_messages_are_bounded() {
         let ((node, _), mut withheld) = (node(), Withheld::default());
         let ban = EventId { log: LOG, seq: 4 };
         (0..).take(OWN_MAX + 1).for_each(|seq| withheld.is_said(&node, seq, vec![ban]));
@@ -454,7 +465,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "lines that wait are counted")]
-    fn a_line_that_is_counted_and_does_not_wait_breaks_a_rule() {
+    fn miscounted_entries_violate_invariant() {
         Withheld { lines: 1, ..Withheld::default() }.assert_invariants();
     }
 }

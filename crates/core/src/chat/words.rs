@@ -1,6 +1,6 @@
-//! What people let others know and nobody writes down, on its way between servers: [`Words`].
+//! Ephemeral events, which servers exchange and never persist: [`Words`].
 //!
-//! Each kind has a number, which no other ever gets. A server skips those that it does not know.
+//! Each kind has a number that is never reused. A server skips the kinds that it does not know.
 
 use crate::chat::{Chat, addresses, aways, lately, listeners, marks};
 use crate::node::Node;
@@ -8,13 +8,13 @@ use crate::types::id::{LinkId, Slot};
 use crate::types::time::Now;
 use crate::wire::frame::{Frame, WORDS_MAX, Word, Words};
 
-/// The most bytes of words in one frame, unless a single word is longer.
+/// The maximum size of the events in one frame, unless a single event is larger.
 const WORDS_BYTES_MAX: usize = 128 * 1024;
-/// Bytes of a word besides what it says.
+/// The size of an event in bytes, excluding its payload.
 const WORD_BYTES: usize = 40;
 
 impl Chat {
-    /// Another server tells something.
+    /// Handles an ephemeral event from another server.
     pub(crate) fn on_word(&mut self, node: &mut Node, now: Now, slot: &Slot, word: Word) {
         match word.number {
             marks::WORD => self.read_elsewhere(node, now, &word),
@@ -31,12 +31,12 @@ impl Chat {
             }
             listeners::WORD => self.listeners.receive(slot, &word),
             _ => {
-                // Of a newer server.
+                // A kind from a newer server.
             }
         }
     }
 
-    /// Tells the other servers what gathered in `Chat::words`.
+    /// Broadcasts the events collected in `Chat::ephemeral_outbox`.
     pub(crate) fn send_words(&mut self, node: &mut Node, links: &[LinkId]) {
         let words = std::mem::take(&mut self.words);
         if !links.is_empty() {
@@ -44,7 +44,7 @@ impl Chat {
         }
     }
 
-    /// Tells a server that comes what those that were here know.
+    /// Sends the current ephemeral state to a newly linked server.
     pub(crate) fn greet(&self, node: &mut Node, link: LinkId) {
         let people = self.marks.unwritten().chain(self.aways.words()).chain(self.lately.words());
         let own = self.listeners.word(&node.config.me.slot);
@@ -58,7 +58,7 @@ fn send(node: &mut Node, links: &[LinkId], words: Vec<Word>) {
     }
 }
 
-/// As many frames as they need.
+/// Splits events into frames.
 fn frames(words: Vec<Word>) -> Vec<Vec<Word>> {
     let mut frames: Vec<Vec<Word>> = Vec::new();
     let mut bytes = 0;
@@ -81,7 +81,7 @@ mod tests {
     use crate::types::id::{AccountId, RoomId};
 
     #[test]
-    fn many_words_are_told_in_frames_of_bounded_length() {
+    fn events_are_split_into_bounded_frames() {
         let word = |bytes: usize| {
             let (account, room, what) = (AccountId::new(1), RoomId::new(2), vec![0; bytes]);
             Word { account, room, number: 1, what }

@@ -1,4 +1,5 @@
-//! What a program may ask besides sending, as which request it goes to a server, and what comes back.
+//! The requests that an application can make besides sending messages, their wire encoding, and
+//! their responses.
 
 use std::fmt;
 
@@ -16,95 +17,95 @@ use crate::wire::session::{
 
 use super::meant::Meant;
 
-/// What a program may ask.
+/// A request from the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ask {
-    /// Take part in a room, beginning with its last lines.
+    /// Opens a room and returns its most recent entries.
     Open {
         /// The room's name.
         room: String,
-        /// How many lines.
+        /// How many entries to return.
         last: u32,
-        /// For good, or while the session lasts.
+        /// Whether to join permanently or only for this session.
         mode: Mode,
     },
-    /// Stop taking part.
+    /// Closes or leaves a room.
     Close {
         /// The room's name.
         room: String,
-        /// Leave it, or only close it here.
+        /// Whether to leave the room or only close it in this session.
         mode: CloseMode,
     },
-    /// A page of a timeline.
+    /// Reads a page of history.
     History {
-        /// Of what.
+        /// The conversation to read.
         of: Target,
-        /// Lines below this; `None`: the newest.
+        /// Only entries before this key are returned. `None` returns the newest.
         before: Option<Key>,
-        /// How many.
+        /// The maximum number of entries.
         limit: u32,
     },
-    /// The rooms.
+    /// Lists the rooms.
     Rooms,
-    /// A room's participants.
+    /// Lists a room's members.
     Who {
         /// The room's name.
         room: String,
     },
-    /// What the server sees of the cluster.
+    /// Returns the server's view of the cluster.
     Status,
-    /// Ask for (`None`) or set a topic.
+    /// Gets (`None`) or sets a room's topic.
     Topic {
         /// The room's name.
         room: String,
         /// The new topic.
         text: Option<String>,
     },
-    /// Put somebody out.
+    /// Kicks a user from a room.
     Kick {
         /// The room's name.
         room: String,
-        /// Whom.
+        /// The user to kick.
         nick: String,
-        /// May be empty.
+        /// The reason, which may be empty.
         reason: String,
     },
-    /// Make somebody op, or not.
+    /// Grants or removes the moderator role.
     Role {
         /// The room's name.
         room: String,
-        /// Whom.
+        /// The user whose role changes.
         nick: String,
-        /// What he becomes.
+        /// The new role.
         rank: Rank,
     },
-    /// Say how long a room's messages are kept.
+    /// Sets a room's retention policy.
     Keep {
         /// The room's name.
         room: String,
         /// The policy.
         keep: Retention,
     },
-    /// Go by another name.
+    /// Changes the user's name.
     Nick {
-        /// Which.
+        /// The new name.
         nick: String,
     },
-    /// Messages have been shown.
+    /// Marks messages as shown.
     Mark {
-        /// Their places.
+        /// The room and key of each message.
         shown: Vec<(RoomId, Key)>,
     },
 }
 
-/// All that can be asked.
+/// Any request that the client can send.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Wish {
-    /// What the first release knew.
+    /// A request from the first release.
     Ask(Ask),
-    /// A change among that, with the client's name for it.
+    /// A mutating request from the first release, with its idempotency id.
     Change(Ask, Mid),
-    /// Something of a feature, with the client's name for it.
+    /// A feature request, with its idempotency id.
     Feature {
         /// Which request; see [`Feature::NUMBER`].
         number: u16,
@@ -114,7 +115,7 @@ pub(super) enum Wish {
     },
 }
 
-/// Without what is asked of a feature: that may be a password.
+/// Omits a feature request's payload, which may contain a password.
 impl fmt::Debug for Wish {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -131,14 +132,14 @@ impl Wish {
         Self::Feature { number: F::NUMBER, mid, what, effect: F::EFFECT }
     }
 
-    /// Has its name say that it is asked at that moment.
+    /// Sets the timestamp in the request's id.
     pub(super) const fn say_when(&mut self, clock_ms: u64) {
         if let Self::Change(_, mid) | Self::Feature { mid, .. } = self {
             *mid = Mid::at(clock_ms, mid.bits());
         }
     }
 
-    /// As a server of that minor version takes it, of that room.
+    /// Encodes the request for a server of version `minor`, addressed to `room`.
     pub(super) fn request(&self, request: RequestId, room: Option<RoomId>, minor: u16) -> Request {
         match self {
             Self::Ask(ask) => ask.of(room, minor).request(request, None),
@@ -160,7 +161,7 @@ impl Wish {
         }
     }
 
-    /// What it is of the first release.
+    /// Returns the first-release request, if this is one.
     pub(super) const fn ask(&self) -> Option<&Ask> {
         match self {
             Self::Ask(ask) | Self::Change(ask, _) => Some(ask),
@@ -169,7 +170,7 @@ impl Wish {
     }
 }
 
-/// A change of the first release, under its name where the server takes one.
+/// Encodes a first-release change, with its id if the server accepts one.
 fn change(ask: impl Released, request: RequestId, mid: Option<Mid>) -> Request {
     match mid {
         Some(mid) => ask.named(request, mid),
@@ -178,7 +179,8 @@ fn change(ask: impl Released, request: RequestId, mid: Option<Mid>) -> Request {
 }
 
 impl Ask {
-    /// The same, with the room named as a server of that minor version takes it.
+    /// Returns a copy that identifies the room in the form that a server of version `minor`
+    /// accepts.
     fn of(&self, room: Option<RoomId>, minor: u16) -> Self {
         let mut ask = self.clone();
         if let Some(name) = ask.room_mut() {
@@ -210,12 +212,12 @@ impl Ask {
         }
     }
 
-    /// Whether it is a change that has a name.
+    /// Whether this is a change that carries an idempotency id.
     pub(super) const fn has_name(&self) -> bool {
         self.changes_something() && !matches!(self, Self::Mark { .. })
     }
 
-    /// From which minor version on servers take its name.
+    /// The first minor version in which servers accept this request's id.
     const fn named_since(&self) -> u16 {
         match self {
             Self::Open { .. } | Self::Close { .. } => JOINS_SINCE,
@@ -223,7 +225,7 @@ impl Ask {
         }
     }
 
-    /// The name of the room that it is about.
+    /// The name of the room that the request refers to.
     pub(super) const fn room_mut(&mut self) -> Option<&mut String> {
         match self {
             Self::Open { room, .. }
@@ -242,7 +244,7 @@ impl Ask {
         }
     }
 
-    /// Whether it does more than tell.
+    /// Whether the request modifies state.
     const fn changes_something(&self) -> bool {
         match self {
             Self::Open { mode, .. } => matches!(mode, Mode::Join),
@@ -258,35 +260,35 @@ impl Ask {
     }
 }
 
-/// An answer.
+/// The response to an [`Ask`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It was done.
+    /// The request succeeded.
     Done,
     /// A room is open.
     Opened(RoomOpened),
-    /// A page.
+    /// A page of history.
     Page(Page),
     /// The rooms.
     Rooms(RoomList),
-    /// The participants.
+    /// A room's members.
     Who(Participants),
-    /// The name.
+    /// The user's name.
     Named(Named),
     /// The topic.
     Topic(TopicIs),
-    /// What a server sees.
+    /// The server's view of the cluster.
     Status(Box<Status>),
 }
 
 impl Answer {
-    /// Appends the next part of a long answer.
+    /// Appends the next part of a multi-part response.
     pub(super) fn extend(&mut self, part: Self) {
         match (self, part) {
             (Self::Rooms(list), Self::Rooms(part)) => list.rooms.extend(part.rooms),
             (Self::Who(list), Self::Who(part)) => list.people.extend(part.people),
             (Self::Status(status), Self::Status(part)) => status.rooms.extend(part.rooms),
-            // A part of something else is a server's mistake: what is told last holds.
+            // A part of a different type is a server bug. The last one wins.
             (whole, part) => *whole = part,
         }
     }

@@ -1,7 +1,7 @@
-//! When a client changes over to a better connection to its server, as from TCP to QUIC.
+//! Upgrading to a better connection to the same server, such as from TCP to QUIC.
 //!
-//! It does so as after a fail-over, and therefore loses nothing. It waits for a moment at which nobody waits
-//! for an answer, and its program is told of no loss.
+//! The upgrade works like a failover, so nothing is lost. It waits until no response is pending,
+//! and the application is not notified of a lost connection.
 
 use crate::types::time::Time;
 
@@ -20,7 +20,7 @@ impl Client {
         }
         let addr = session.addr.clone();
         self.outputs.push_back(Output::Hangup(conn));
-        // The pace was the old connection's.
+        // The pacing state belonged to the old connection.
         self.outbox.lost();
         self.dial_addr(now, addr);
     }

@@ -1,4 +1,4 @@
-//! What the program wants, and when it leaves for the server.
+//! Handles the application's commands and decides when they are sent to the server.
 
 use super::ask::Wish;
 use super::io::{ClientEvent, Command, Failure, Ticket};
@@ -46,7 +46,7 @@ impl Client {
         self.pump(now);
     }
 
-    /// Asks a feature something. Answered as [`Command::Ask`] is.
+    /// Sends a feature request. It is answered like [`Command::Ask`].
     pub fn ask<F: Feature>(&mut self, now: Time, ticket: Ticket, feature: &F) {
         if matches!(self.phase, Phase::Ended) {
             return self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
@@ -60,7 +60,8 @@ impl Client {
         self.pump(now);
     }
 
-    /// Sends what may be sent: requests first, unless messages go before them, then messages in their order.
+    /// Sends everything that is ready: first requests, unless they wait for earlier messages, then
+    /// messages in order.
     pub(super) fn pump(&mut self, now: Time) {
         let Phase::Attached(session) = &self.phase else { return };
         if session.detach.is_some() {

@@ -1,4 +1,4 @@
-//! What a client is told at its beginning, and its times.
+//! Client configuration and timeouts.
 
 use std::time::Duration;
 
@@ -9,38 +9,38 @@ use super::journal::Journal;
 /// Which servers a client attaches to.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub enum Roam {
-    /// Any, in an order of its own: rendezvous hashing spreads accounts over servers.
+    /// Any server. Rendezvous hashing spreads accounts across servers.
     #[default]
     Anywhere,
     /// This address first, then any.
     First(String),
-    /// This address alone: the answers must be that server's.
+    /// Only this address, for when the responses must come from that server.
     Only(String),
 }
 
-/// What does not change while a client runs.
+/// Settings that are fixed for the lifetime of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
-    /// Servers to begin with; every `Welcome` brings the list anew.
+    /// The initial servers. Every `Welcome` updates the list.
     pub servers: Vec<ServerAddr>,
-    /// Addresses to begin with whose servers' names are not known.
+    /// Initial addresses whose server names are unknown.
     pub seeds: Vec<String>,
     /// Which of them to attach to.
     pub roam: Roam,
-    /// The token kept from last time; empty makes a new guest account.
+    /// The token saved from the last session. An empty token creates a guest account.
     pub token: Vec<u8>,
-    /// The name to go by; `None` keeps the account's.
+    /// The name to use. `None` keeps the account's name.
     pub nick: Option<String>,
     /// Whether this program shows direct messages.
     pub direct: Direct,
-    /// Lines of each room whose identity is remembered even when the cursor covers them, so that
-    /// a message its sender repeated elsewhere is told once. 1024: at 200 messages a second five
-    /// seconds, twice the longest fail-over of a sender.
+    /// How many entries per room are remembered for deduplication even when the cursor covers them,
+    /// so that a message resent at another server is delivered once. The default of 1024 lasts five
+    /// seconds at 200 messages a second, twice a sender's longest failover.
     pub remembered: usize,
-    /// What an earlier client left to be sent, perhaps nothing; with it everything that is said is
-    /// written down. `None`: nothing is.
+    /// The unsent messages of an earlier client, possibly none. With a journal, every outgoing
+    /// message is persisted. `None` disables persistence.
     pub journal: Option<Journal>,
-    /// Times.
+    /// Timeouts and intervals.
     pub timing: Timing,
 }
 
@@ -60,36 +60,37 @@ impl Default for Config {
     }
 }
 
-/// A client's times, all by the steady clock.
+/// A client's timeouts and intervals, measured by the monotonic clock.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Timing {
-    /// A dial that has not succeeded within this goes on beside that of the next server. One second:
-    /// a silent server must not cost more than the three seconds that a fail-over may take.
+    /// If a dial has not succeeded after this long, the next server is dialled in parallel. The
+    /// default is one second, because a silent server must not cost more than the three seconds
+    /// allowed for a failover.
     pub beside: Duration,
-    /// A dial must succeed within this. Ten seconds: a handshake is two round trips, and a server
-    /// that thousands dial at once is slow.
+    /// The dial timeout. The default is ten seconds: a handshake takes two round trips, and a
+    /// server is slow when thousands of clients dial it at once.
     pub dial: Duration,
-    /// An attach must be answered within this: a server may wait two seconds for events that the
-    /// client has seen elsewhere. Longer after one that took too long.
+    /// The attach timeout. A server may wait two seconds for events that the client has seen
+    /// elsewhere. The timeout grows after an attach has timed out.
     pub attach: Duration,
     /// How long a server may be silent before it is sent a ping.
     pub ping: Duration,
-    /// How long it may be silent before the client goes to another one.
+    /// How long a server may be silent before the client fails over.
     pub silence: Duration,
-    /// After a hint that the server's process is gone, a ping has this long (and at least two
-    /// round trips) to be answered. 60 ms: with a canary every 120 ms a killed server is given up
-    /// within 200 ms.
+    /// The ping timeout (at least two round trips) after a hint that the server's process is gone.
+    /// With the default of 60 ms and a canary every 120 ms, a killed server is abandoned within 200
+    /// ms.
     pub probe: Duration,
-    /// After such a hint a handshake has this long to complete, and an attach a ping to be
-    /// answered. 250 ms: a round trip around the world, since none has been measured yet.
+    /// After such a hint, the timeout for a handshake, or for a ping during an attach. The default
+    /// of 250 ms is a round trip around the world, since none has been measured yet.
     pub hinted: Duration,
-    /// A server that failed is dialled again after this, doubling, jittered…
+    /// The initial backoff before a failed server is dialled again. It doubles, with jitter.
     pub backoff_min: Duration,
-    /// … up to this.
+    /// The maximum backoff.
     pub backoff_max: Duration,
-    /// An ask must be answered within this, fail-overs included.
+    /// The request timeout, including failovers.
     pub patience: Duration,
-    /// A goodbye must be answered within this.
+    /// The timeout for a detach request.
     pub detach_wait: Duration,
 }
 

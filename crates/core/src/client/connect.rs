@@ -1,7 +1,7 @@
-//! From the dial to the welcome, and from there to the next server or the end.
+//! The connection lifecycle: dialling, attaching, failing over and ending.
 //!
-//! Who is dialled is the dialer's to say. Here it is decided which connection is talked over, what is said on it first,
-//! and what becomes of all that is open when it is lost.
+//! The dialer chooses the server. This module decides which connection to use, what to send on it
+//! first, and what happens to pending work when it is lost.
 
 use std::time::Duration;
 
@@ -33,20 +33,22 @@ impl Client {
         self.phase = Phase::Dialing { conn, addr, since: now, probe_until: None };
     }
 
-    /// Gives the dials up that go on aside, if their time is over at that moment.
+    /// Cancels the background dials that have timed out by `at`.
     fn hang_up_aside(&mut self, at: Time) {
         let over = self.dialer.give_up(at).into_iter();
         self.outputs.extend(over.map(Output::Hangup));
     }
 
-    /// Whoever answers first is attached to; the other dials go on until one has taken this client.
+    /// Attaches to the first server that answers. The other dials continue until a server has
+    /// accepted this client.
     pub(super) fn on_connected(&mut self, now: Time, conn: Conn) {
         let addr = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => addr.clone(),
-            // One at a time: two attaches of somebody new would make two accounts.
+            // Attach to one server at a time: two attaches by a new user would create two accounts.
             Phase::Attaching { .. } => return self.dialer.has_connected(conn),
             phase => {
-                // None: hung up meanwhile; the driver may have connected before it read that.
+                // `None` means that the dial was cancelled. The driver may have connected before it
+                // saw that.
                 let Some(addr) = self.dialer.take(conn) else { return };
                 if let Phase::Dialing { conn, addr, since, .. } = phase {
                     self.dialer.put_aside(addr, *conn, *since + self.config.timing.dial);
@@ -99,8 +101,9 @@ impl Client {
         }
     }
 
-    /// A client that was attached before goes on trying, because strangers will not answer in the place of all servers
-    /// for ever. A client that was never attached has the wrong fingerprint or addresses.
+    /// Handles a server that cannot prove that it belongs to this cluster. A client that was
+    /// attached before keeps trying, because impostors will not replace all servers forever. A
+    /// client that was never attached has the wrong fingerprint or addresses.
     pub(super) fn on_stranger(&mut self, now: Time, conn: Conn, why: String) {
         let (addr, has_turn) = match &self.phase {
             Phase::Dialing { conn: dialed, addr, .. } if *dialed == conn => (addr.clone(), true),
@@ -125,7 +128,7 @@ impl Client {
         self.end(Some(Failure::Refused(Code::Invalid, why)));
     }
 
-    /// Gives this server up and dials the next one, at once if one is left to try.
+    /// Abandons this server and dials the next one, immediately if one is available.
     pub(super) fn fail_over(&mut self, now: Time, why: LostWhy) {
         match std::mem::replace(&mut self.phase, Phase::Resting) {
             Phase::Dialing { conn, addr, since, .. } => {
@@ -154,7 +157,8 @@ impl Client {
                 }
                 let short = now.since(session.since) < self.config.timing.backoff_max;
                 self.dialer.left(now, &session.addr, short, &mut self.rng);
-                // A program that knows that no server takes messages need not hear it of each one.
+                // The application already knows that no server accepts messages, so don't report
+                // each one.
                 let looks =
                     self.holds && self.outbox.len() > 0 && matches!(why, LostWhy::Unable(..));
                 let why = if looks { LostWhy::Looking } else { why };
@@ -211,21 +215,22 @@ impl Client {
             self.on_room_closed(closed);
         }
         for (room, ask) in self.rooms.welcome(&welcome.rooms) {
-            // This server may not have heard of a room yet, and have opened another one of its name instead. That one
-            // is closed. An older server would take the two for the same room, because it knows rooms by their names
-            // alone.
+            // This server may not know a room yet and may have opened another room with the same
+            // name. Close that one, except on an older server, which identifies rooms only by name
+            // and would confuse the two.
             if matches!(ask, Ask::Close { .. }) && welcome.minor < IDS_SINCE {
                 continue;
             }
             let request = self.request_id();
             self.asks.again(request, (ask, room));
         }
-        // The round trip is known before a hint may ask for it.
+        // Measure the round trip before a hint needs it.
         self.ping(now);
         self.pump(now);
     }
 
-    /// Ends if another account left messages here, which this one would say; tells whether.
+    /// Ends the client if the journal holds messages of another account, which would otherwise be
+    /// sent as this one. Returns whether it ended.
     pub(super) fn ends_for_another(&mut self, conn: Conn, account: AccountId) -> bool {
         let left = self.config.journal.as_ref().filter(|journal| !journal.is_empty());
         let is_anothers = left.and_then(Journal::account).is_some_and(|of| of != account);
@@ -245,7 +250,7 @@ impl Client {
                 until = until + session.rtt * 2;
                 session.detach = Some((request, until));
                 let (conn, minor) = (session.conn, session.minor);
-                // Nothing is said after this: whoever left a room before it is out of it.
+                // Nothing is sent after this, so send pending requests to leave rooms now.
                 self.asks.let_go(|_, _| true);
                 for request in self.asks.due(now, minor) {
                     self.send(conn, request);
@@ -262,7 +267,7 @@ impl Client {
         }
     }
 
-    /// Ends for good; everything still open is told so.
+    /// Ends the client permanently and fails everything that is pending.
     pub(super) fn end(&mut self, why: Option<Failure>) {
         self.phase = Phase::Ended;
         self.hang_up_aside(Time::from_micros(u64::MAX));

@@ -1,16 +1,16 @@
-//! Which server to dial next, and when.
+//! Chooses which server to dial next, and when.
 //!
-//! Without a wish of the user the list is shuffled by rendezvous hash of the account, so that the
-//! clients of a dead server spread over all others and one account's sessions meet on one server.
-//! A server that failed waits, longer each time; the others are dialled at once. Whatever failed comes
-//! after all that has not failed since, also when it need not wait any more: two servers that take a
-//! client's time and then do not take the client would be tried in turn for ever.
+//! Unless the user prefers a server, the list is ordered by a rendezvous hash of the account. This
+//! spreads the clients of a dead server across all others and keeps one account's sessions on one
+//! server. A failed server backs off exponentially while the others are dialled immediately. It
+//! also sorts after all servers that have not failed since, even when its backoff is over.
+//! Otherwise two servers that reject the client slowly would be tried in turn forever.
 //!
-//! A server that does not answer may be dead or cut off, and may as well be far away, or busy with
-//! thousands that dial it at once. So its dial is not given up when the next server has its turn, a
-//! second later: it goes on *aside*, and whoever answers first is attached to. A silent server costs a
-//! client that second and no more, however many there are of them and however long they are silent, and
-//! a handshake has the time it takes. A server is not dialled again beside a dial of its own.
+//! A silent server may be dead or partitioned, but it may also be distant or busy with thousands of
+//! dials. Its dial therefore continues in the *background* when the next server is dialled a second
+//! later, and the client attaches to whichever answers first. Each silent server costs one second,
+//! however long it stays silent, and a handshake gets the time that it needs. There is at most one
+//! dial per server.
 
 use std::time::Duration;
 
@@ -24,10 +24,10 @@ use crate::wire::session::ServerAddr;
 use super::config::{Config, Roam, Timing};
 use super::io::Conn;
 
-/// For this long after a server refused a write, it is expected to refuse others, too. For this long after a server
-/// could not be attached to, no other server is left for it.
+/// How long a server that rejected a write is expected to reject others, and how long a server that
+/// could not be attached to is not worth leaving another server for.
 const UNABLE: Duration = Duration::from_secs(10);
-/// The most servers that a client remembers. A longer list is cut.
+/// The maximum number of servers that a client remembers. A longer list is truncated.
 const KNOWN_MAX: usize = 256;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -36,21 +36,22 @@ struct Known {
     addr: String,
     /// It is not dialled before this time.
     retry_at: Time,
-    /// A dial to it that goes on aside, and until when it may.
+    /// The background dial to this server, and its deadline.
     aside: Option<(Conn, Time)>,
-    /// Whether that dial has connected, and waits until another server has answered an attach.
+    /// Whether that dial has connected and is waiting for another server to answer an attach.
     connected: bool,
     /// The back-off of the next failure.
     step: Duration,
-    /// How long it may take to answer an attach.
+    /// The attach timeout.
     attach: Duration,
-    /// Whether somebody who is not of this cluster answered there last time.
+    /// Whether the last dial reached a server outside this cluster.
     stranger: bool,
-    /// The number of its last failure, counted since a server took this client; 0 if it has not failed since.
+    /// The sequence number of its last failure since the client last attached, or 0 if it has not
+    /// failed.
     failure: u64,
-    /// Until when it is expected to take no writes.
+    /// Until when it is expected to reject writes.
     unable_until: Time,
-    /// Until when no other server is left for it.
+    /// Until when the client will not leave another server for this one.
     doubtful_until: Time,
     /// The list's order: lower is dialled first.
     rank: u64,
@@ -59,7 +60,7 @@ struct Known {
 #[derive(Clone, Debug)]
 pub(super) struct Dialer {
     known: Vec<Known>,
-    /// How many failures there were since a server took this client.
+    /// The number of failures since the client last attached.
     failures: u64,
     roam: Roam,
     timing: Timing,
@@ -134,8 +135,8 @@ impl Dialer {
         servers
     }
 
-    /// Of the servers that need not wait the first of the list that takes writes and has not failed; if all
-    /// have, the one whose failure is the longest ago.
+    /// Returns the first server that is not backing off, accepts writes and has not failed. If all
+    /// have failed, returns the one that failed longest ago.
     pub(super) fn next(&self, now: Time) -> Option<String> {
         let ready = self.known.iter().filter(|known| known.free_at() <= now);
         let worth = |known: &&Known| (known.unable_until > now, known.failure);
@@ -146,14 +147,14 @@ impl Dialer {
         self.known.iter().map(Known::free_at).min()
     }
 
-    /// A dial goes on while others have their turn.
+    /// Continues a dial in the background while other servers are tried.
     pub(super) fn put_aside(&mut self, addr: &str, conn: Conn, until: Time) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
             (known.aside, known.connected) = (Some((conn, until)), false);
         }
     }
 
-    /// A dial that went on aside has connected, and has to wait.
+    /// Records that a background dial has connected and must wait.
     pub(super) fn has_connected(&mut self, conn: Conn) {
         let is_it = |known: &&mut Known| known.aside.is_some_and(|(aside, _)| aside == conn);
         if let Some(known) = self.known.iter_mut().find(is_it) {
@@ -161,13 +162,13 @@ impl Dialer {
         }
     }
 
-    /// A connection that waits for its turn.
+    /// Returns a background connection that is waiting to be used.
     pub(super) fn connected(&self) -> Option<Conn> {
         let waits = |known: &Known| known.aside.filter(|_| known.connected).map(|(conn, _)| conn);
         self.known.iter().find_map(waits)
     }
 
-    /// Something came of a dial that went on aside: tells whose it is.
+    /// Removes a finished background dial and returns its address.
     pub(super) fn take(&mut self, conn: Conn) -> Option<String> {
         let is_it = |known: &&mut Known| known.aside.is_some_and(|(aside, _)| aside == conn);
         let known = self.known.iter_mut().find(is_it)?;
@@ -175,21 +176,21 @@ impl Dialer {
         Some(known.addr.clone())
     }
 
-    /// The dials aside whose time is over at that moment.
+    /// Removes and returns the background dials that have timed out by `at`.
     pub(super) fn give_up(&mut self, at: Time) -> Vec<Conn> {
         let over = |known: &mut Known| known.aside.take_if(|(_, until)| *until <= at);
         self.known.iter_mut().filter_map(over).map(|(conn, _)| conn).collect()
     }
 
-    /// How long a server may look at an attach: twice as long after each that took too long, up to
-    /// the time of a dial. One to which thousands attach at once is slow, and an attach given up
-    /// half-way is work done for nothing.
+    /// The attach timeout for a server. It doubles after each timeout, up to the dial timeout,
+    /// because a server is slow when thousands attach at once and an abandoned attach is wasted
+    /// work.
     pub(super) fn patience(&self, addr: &str) -> Duration {
         let known = self.known.iter().find(|known| known.addr == addr);
         known.map_or(self.timing.attach, |known| known.attach)
     }
 
-    /// An attach took too long.
+    /// Records that an attach timed out.
     pub(super) fn was_slow(&mut self, addr: &str) {
         let max = self.timing.dial.max(self.timing.attach);
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
@@ -224,7 +225,8 @@ impl Dialer {
         }
     }
 
-    /// This server takes no writes now. Tells when another one may be tried, if there is one.
+    /// Records that this server rejects writes. Returns when another server can be tried, if there
+    /// is one.
     pub(super) fn refused(&mut self, now: Time, addr: &str) -> Option<Time> {
         let name = self.known.iter().find(|known| known.addr == addr).and_then(|k| k.name.clone());
         let is_it = |known: &Known| known.addr == addr || (name.is_some() && known.name == name);
@@ -235,20 +237,20 @@ impl Dialer {
         others.iter().map(|known| free_at(known)).min()
     }
 
-    /// Somebody else answered there.
+    /// Records that a server outside this cluster answered at this address.
     pub(super) fn stranger(&mut self, addr: &str) {
         if let Some(known) = self.known.iter_mut().find(|known| known.addr == addr) {
             known.stranger = true;
         }
     }
 
-    /// Whether that is so at every address known.
+    /// Whether servers outside this cluster answered at every known address.
     pub(super) fn all_strangers(&self) -> bool {
         self.known.iter().all(|known| known.stranger)
     }
 
-    /// An attached server was lost or left. After a short session its back-off goes on growing; after
-    /// a long one nothing is left of what failed before.
+    /// Records that the attached server was lost or left. After a short session its backoff keeps
+    /// growing. After a long one all backoffs are reset.
     pub(super) fn left(&mut self, now: Time, addr: &str, short: bool, rng: &mut Rng) {
         if !short {
             for known in &mut self.known {
@@ -258,7 +260,7 @@ impl Dialer {
         self.back_off(now, addr, rng);
     }
 
-    /// A stopping server names those it is linked to: the others come after them.
+    /// Prefers the servers that a stopping server reports being linked to.
     pub(super) fn prefer(&mut self, now: Time, servers: &[ServerAddr]) {
         if servers.is_empty() {
             return;
@@ -273,8 +275,8 @@ impl Dialer {
         }
     }
 
-    /// Takes the list of a `Welcome`: new servers come in, moved ones are found at their new
-    /// address, and addresses the user gave stay as a way back in.
+    /// Applies the server list of a `Welcome`: adds new servers and new addresses, and keeps
+    /// user-supplied addresses as a fallback.
     pub(super) fn welcome(
         &mut self,
         addr: &str,
@@ -304,7 +306,7 @@ impl Dialer {
 /// The weight of a server for an account: the same at every client, different for every account.
 fn rendezvous(account: AccountId, known: &Known) -> u64 {
     let name = known.name.as_ref().map_or(known.addr.as_str(), Slot::as_str);
-    // Not by the hash of the logs: the page would need that for nothing else.
+    // Don't use the log hash function: the web app would need it only for this.
     Uuid::new_v5(&Uuid::from_bytes(account.to_bytes()), name.as_bytes()).as_u64_pair().0
 }
 
@@ -324,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn the_wished_server_comes_first_and_a_failed_one_after_the_others() {
+    fn preferred_server_is_first_and_failed_server_last() {
         let (mut dialer, mut rng) = dialer(&["s1", "s2", "s3"], Roam::First("s2:1".into()));
         let now = Time::from_micros(1_000_000);
         assert_eq!(dialer.next(now).as_deref(), Some("s2:1"));
@@ -340,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_are_tried_in_turn_though_an_attach_takes_longer_than_the_wait_of_the_one_before() {
+    fn servers_rotate_when_attach_outlasts_backoff() {
         let (mut dialer, mut rng) = dialer(&["s1", "s2", "s3", "s4"], Roam::Anywhere);
         let mut now = Time::from_micros(1_000_000);
         let mut dialled = Vec::new();
@@ -357,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_that_lost_one_server_dial_it_again_at_different_moments() {
+    fn redials_are_jittered() {
         let now = Time::from_micros(1_000_000);
         let retry_at = |seed| {
             let (mut dialer, _) = dialer(&["s1"], Roam::Anywhere);
@@ -371,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn who_takes_no_writes_is_left_for_those_who_may_and_comes_after_them() {
+    fn server_that_rejects_writes_is_deprioritized() {
         let (mut dialer, mut rng) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let second = Duration::from_secs(1);
         let now = Time::from_micros(20_000_000);
@@ -382,10 +384,11 @@ mod tests {
         assert_eq!(dialer.refused(now, &next), Some(Time::default()), "the third one");
         let third = dialer.next(now).unwrap();
         assert!(third != next && third != "s1:1", "{third}");
-        // It is gone: that is no reason to leave one that at least tells what is said.
+        // The third server is unreachable, which is no reason to leave one that still delivers
+        // messages.
         dialer.failed(now + second, &third, &mut rng);
         assert_eq!(dialer.refused(now + second, &next), Some(now + UNABLE), "the first again");
-        // One that was only left may take it as soon as it may be dialled.
+        // A server that the client merely left is a candidate as soon as its backoff ends.
         let (mut dialer, mut rng) = self::dialer(&["s1", "s2"], Roam::Anywhere);
         dialer.left(now, "s1:1", false, &mut rng);
         let again = dialer.refused(now, "s2:1").unwrap();
@@ -393,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_not_dialled_beside_a_dial_of_its_own() {
+    fn server_has_at_most_one_dial() {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::First("s1:1".into()));
         let second = Duration::from_secs(1);
         let now = Time::from_micros(1_000_000);
@@ -407,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn what_failed_once_is_as_good_as_any_after_a_server_took_the_client() {
+    fn attach_resets_failures() {
         let (mut dialer, mut rng) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let mut now = Time::from_micros(1_000_000);
         dialer.failed(now, "s1:1", &mut rng);
@@ -433,7 +436,7 @@ mod tests {
     }
 
     #[test]
-    fn an_attach_may_take_longer_after_one_that_took_too_long() {
+    fn attach_timeout_grows_after_timeout() {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::Anywhere);
         let mut waits = Vec::new();
         for _ in 0..4 {
@@ -448,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn only_one_server_is_dialled_when_the_answer_must_be_its_own() {
+    fn roam_only_dials_one_server() {
         let (mut dialer, _) = dialer(&["s1", "s2"], Roam::Only("s2:1".into()));
         let list = [server("s1"), server("s2"), server("s3")];
         dialer.welcome("s2:1", &Slot::new("s2").unwrap(), &list, AccountId::new(1));
@@ -469,7 +472,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_long_session_all_servers_are_dialled_again_soon() {
+    fn long_session_resets_backoff() {
         let back_off = |short: bool| {
             let (mut dialer, mut rng) = dialer(&["s1", "s2"], Roam::Anywhere);
             for _ in 0..4 {
@@ -486,7 +489,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stopping_server_s_friends_come_first() {
+    fn peers_of_stopping_server_come_first() {
         let (mut dialer, _) = dialer(&["s1", "s2", "s3"], Roam::First("s1:1".into()));
         let now = Time::from_micros(5);
         let moved = ServerAddr { name: Slot::new("s3").unwrap(), addr: "elsewhere:1".into() };
@@ -502,7 +505,7 @@ mod tests {
     }
 
     #[test]
-    fn servers_are_told_with_their_names() {
+    fn lists_servers_with_known_names() {
         let (mut dialer, _) = dialer(&["s2", "s1"], Roam::First("gate:1".into()));
         assert_eq!(dialer.named(), [server("s1"), server("s2")]);
         dialer.welcome("gate:1", &Slot::new("s3").unwrap(), &[server("s4")], AccountId::new(1));

@@ -1,4 +1,4 @@
-//! The one door in and the one queue out of a [`Client`](super::Client).
+//! The inputs and outputs of a [`Client`](super::Client).
 
 use std::time::Duration;
 
@@ -9,80 +9,81 @@ use crate::wire::session::{Code, Fact, Item, Level, Line, Request, RoomClosed, T
 use super::ask::{Answer, Ask};
 use super::journal::Note;
 
-/// One dial and the connection it led to; never used twice.
+/// Identifies a dial and the resulting connection. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Conn(pub u64);
 
-/// The program's own number for something it asked; every answer carries it back.
+/// A request id chosen by the application. Every response carries it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Ticket(pub u64);
 
 impl Ticket {
-    /// The program's own numbers are below this.
+    /// The application's own ids are below this value.
     const RESTORED: u64 = 1 << 63;
 
-    /// The ticket of a message that an earlier client left, by its number in the journal.
+    /// The ticket of a message restored from the journal, given its number there.
     pub const fn restored(nth: u64) -> Self {
         Self(Self::RESTORED | nth)
     }
 
-    /// Whether an earlier client left the message.
+    /// Whether the message was restored from an earlier client's journal.
     pub const fn is_restored(self) -> bool {
         self.0 >= Self::RESTORED
     }
 }
 
-/// What has happened outside.
+/// An external event that the driver reports to the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// The program wants something.
+    /// A command from the application.
     Command(Command),
     /// The dial succeeded.
     Connected(Conn),
     /// The dial failed or the connection is gone.
     Disconnected(Conn, String),
-    /// The dial reached somebody who cannot prove to be of this cluster, and why.
+    /// The dial reached a server that cannot prove that it belongs to this cluster. Carries the
+    /// reason.
     Stranger(Conn, String),
-    /// Bytes came that are no whole item yet: somebody is alive.
+    /// Part of an item arrived, so the server is alive.
     Heard(Conn),
-    /// The server's process acknowledged a packet of ours: it lives, and its answers may be late.
+    /// The server's process acknowledged a packet. It is alive, although its responses may be slow.
     Acknowledged(Conn),
-    /// An item came.
+    /// An item arrived.
     Item(Conn, Item),
-    /// The kernel says that nothing listens there any more. Anybody could have forged that.
+    /// The kernel reports that nothing listens at the address any more. The report could be forged.
     Hint(Conn),
-    /// Another connection to the same server stands ready, and is a better one: the next dial of it takes it
-    /// up. May be said again and again; nothing happens while the client is busy.
+    /// A better connection to the same server is ready, and the next dial will use it. May be
+    /// repeated. It is ignored while the client is busy.
     Better(Conn),
-    /// All notes are on disk up to this batch.
+    /// All journal records up to this batch are on disk.
     Kept(u64),
-    /// Notes cannot be kept any more, and those of before will not be read again.
+    /// The journal can no longer be written, and earlier records will not be read again.
     Unkept(String),
 }
 
-/// What a program may want.
+/// A command from the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Say something. Answered by one [`ClientEvent::Message`] for each level it reaches, or by
-    /// [`ClientEvent::Failed`].
+    /// Sends a message. Answered by one [`ClientEvent::Message`] for each durability level that it
+    /// reaches, or by [`ClientEvent::Failed`].
     Send {
-        /// The program's number for it.
+        /// The application's id for the message.
         ticket: Ticket,
-        /// Where to.
+        /// The recipient.
         to: Target,
-        /// What.
+        /// The text.
         text: String,
-        /// How safe it must be before the first answer.
+        /// The durability level required before the first acknowledgement.
         level: Level,
     },
-    /// Ask something. Answered by [`ClientEvent::Answered`] or [`ClientEvent::Failed`].
+    /// Makes a request. Answered by [`ClientEvent::Answered`] or [`ClientEvent::Failed`].
     Ask {
-        /// The program's number for it.
+        /// The application's id for the request.
         ticket: Ticket,
-        /// What.
+        /// The request.
         ask: Ask,
     },
-    /// Say goodbye and end. Answered by [`ClientEvent::Ended`].
+    /// Detaches and ends the client. Answered by [`ClientEvent::Ended`].
     Detach,
 }
 
@@ -90,54 +91,56 @@ pub enum Command {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Output {
-    /// Connect to host:port and say `Connected` or `Disconnected`. Earlier dials may go on beside it.
+    /// Connect to host:port and report `Connected` or `Disconnected`. Earlier dials may continue in
+    /// parallel.
     Dial(Conn, String),
     /// Send a request.
     Request(Conn, Request),
     /// Drop the dial or the connection; nothing more is expected of it.
     Hangup(Conn),
-    /// Write these down after those before and say `Kept`, or `Unkept`. Only with a journal.
+    /// Append these records to the journal and report `Kept` or `Unkept`. Only emitted with a
+    /// journal.
     Keep(u64, Vec<Note>),
-    /// Tell the program.
+    /// Deliver an event to the application.
     Emit(ClientEvent),
-    /// Tell the program something of a feature. Only whoever asked for such facts gets them.
+    /// Deliver a feature update to the application. Only subscribers receive such updates.
     Tell(Fact),
 }
 
-/// What a program is told.
+/// An event for the application.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientEvent {
-    /// A server answers.
+    /// The client has attached to a server.
     Attached(Attached),
-    /// The server is lost; another one is being dialled. Nothing is said when a server that stops
-    /// hands its clients over.
+    /// The server was lost and another is being dialled. Not emitted when a stopping server hands
+    /// its clients over.
     Lost {
-        /// Which.
+        /// The lost server.
         server: Slot,
-        /// Why.
+        /// The reason.
         why: LostWhy,
     },
     /// A server did not answer a dial, or refused the attach; the next one is tried.
     Unreachable {
         /// host:port.
         addr: String,
-        /// Why.
+        /// The reason.
         why: LostWhy,
     },
-    /// No server is known that takes writes now: what is said is held back, and tried again every few
-    /// seconds, here and at the others. Told once, until a message is taken.
+    /// No known server accepts writes. Messages are held and retried every few seconds at all
+    /// servers. Emitted once until a message is accepted.
     Held {
-        /// Where the client is.
+        /// The current server.
         server: Slot,
-        /// Why that one takes none.
+        /// Why it rejects writes.
         why: LostWhy,
     },
-    /// Something happened in an open room (or a person changed his name: then the room may be one
-    /// that is not open). Once for each identity, in an order that extends what was told.
+    /// A timeline entry of an open room. For a name change, the room may be one that is not open.
+    /// Each entry is delivered once, in an order that extends what was already delivered.
     Line {
-        /// What happened.
+        /// The entry.
         line: Line,
-        /// Whether it is more than a second older than the newest line told of its room.
+        /// Whether it is more than a second older than the newest entry delivered for its room.
         late: bool,
     },
     /// A direct message, to or from this account.
@@ -147,74 +150,75 @@ pub enum ClientEvent {
         /// As in [`ClientEvent::Line`].
         late: bool,
     },
-    /// A message of this client reached another level.
+    /// A message of this client reached another durability level.
     Message(MessageState),
-    /// These messages are written down: they are sent also when this client crashes now and
-    /// another one begins with its notes.
+    /// These messages are in the journal. If this client crashes, the next one that loads the
+    /// journal sends them.
     Kept(Vec<Ticket>),
-    /// Messages are no longer written down, and why.
+    /// Messages are no longer journaled. Carries the reason.
     Unkept(String),
-    /// The answer to an ask.
+    /// The response to a request.
     Answered {
-        /// Which.
+        /// The request's ticket.
         ticket: Ticket,
-        /// The answer.
+        /// The response.
         answer: Answer,
     },
-    /// A message or an ask was not carried out.
+    /// A message or a request failed.
     Failed {
-        /// Which.
+        /// Its ticket.
         ticket: Ticket,
-        /// Why, and whether it may have happened all the same.
+        /// The reason, and whether it may still have taken effect.
         failure: Failure,
     },
-    /// The session is out of a room that it had open.
+    /// The session was removed from a room that it had open.
     RoomClosed(RoomClosed),
-    /// The account goes by this name now, by somebody else's doing.
+    /// The account's name was changed from outside this session.
     Named {
         /// The name.
         nick: String,
-        /// The name asked for, when somebody else holds it.
+        /// The requested name, if another user holds it.
         taken: Option<String>,
     },
-    /// Something a person should read.
+    /// A notice to show to the user.
     Notice(String),
     /// The client has ended: `None` after [`Command::Detach`], else the reason.
     Ended(Option<Failure>),
 }
 
-/// A session has begun, or goes on elsewhere.
+/// A session has started or has resumed on another server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attached {
-    /// At which server.
+    /// The server's name.
     pub server: Slot,
     /// Its address as dialled.
     pub addr: String,
-    /// As whom.
+    /// The account.
     pub account: AccountId,
-    /// Under which name.
+    /// The account's name.
     pub nick: String,
     /// Events seen elsewhere that this server could not get in time, by the log's origin; see
     /// [`Welcome::stale`](crate::wire::session::Welcome::stale).
     pub stale: Vec<(Origin, u64)>,
-    /// How long there was no server, if there was one before.
+    /// How long the client was without a server, if it had one before.
     pub outage: Option<Duration>,
 }
 
-/// Why a server is no longer talked to.
+/// Why the client left a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LostWhy {
     /// The connection was closed or broke.
     Closed(String),
-    /// Nothing came for too long.
+    /// The server was silent for too long.
     Silent,
-    /// Its machine says that its process is gone, and a probe was not answered.
+    /// The host reports that the server's process is gone, and a probe was not answered.
     Dead,
-    /// It cannot do what was asked now; another one may.
+    /// The server cannot handle the request now, but another may.
     Unable(Code, String),
-    /// It stops, and said so.
+    /// The server announced that it is stopping.
     Leaving,
-    /// It takes no messages, as is known ([`ClientEvent::Held`]): the others are tried again.
+    /// The server is known to reject messages ([`ClientEvent::Held`]), so the others are being
+    /// retried.
     Looking,
 }
 
@@ -234,35 +238,34 @@ impl std::fmt::Display for LostWhy {
 /// The state of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageState {
-    /// Which message, for the program.
+    /// The application's id for the message.
     pub ticket: Ticket,
-    /// Which message, for everybody.
+    /// The message's global id.
     pub mid: Mid,
     /// Its room.
     pub room: Option<RoomId>,
-    /// Its place in the timeline.
+    /// Its position in the timeline.
     pub key: Option<Key>,
-    /// How safe it is: each level is told once.
+    /// Its durability level. Each level is reported once.
     pub level: Level,
-    /// On how many voters' disks it is known to be.
+    /// How many voters are known to have it on disk.
     pub replicas: u16,
-    /// The server that says so.
+    /// The reporting server.
     pub server: Slot,
-    /// Since the program said it.
+    /// The time since the application submitted it.
     pub elapsed: Duration,
 }
 
-/// Why something was not carried out.
+/// Why a message or a request failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// Refused: it definitely did not happen.
+    /// It was rejected and definitely had no effect.
     Refused(Code, String),
-    /// Refused now, and sent before to a server that was left or lost without an answer and may have
-    /// taken it: it may have happened.
+    /// It was rejected, but an earlier server that never answered may have accepted it.
     Unsure(Code, String),
-    /// No answer in time: it may have happened.
+    /// It timed out and may have taken effect.
     TimedOut,
-    /// The client has ended before the answer came: it may have happened.
+    /// The client ended before the response arrived. It may have taken effect.
     Ended,
 }
 
@@ -282,13 +285,13 @@ impl std::fmt::Display for Failure {
 impl std::error::Error for Failure {}
 
 impl Failure {
-    /// What a refusal says of something that an earlier server may have taken, or of which that is
-    /// out of the question.
+    /// The failure for a rejection. `doubtful` says whether an earlier server may have accepted the
+    /// request.
     pub(super) const fn refused(code: Code, reason: String, doubtful: bool) -> Self {
         if doubtful { Self::Unsure(code, reason) } else { Self::Refused(code, reason) }
     }
 
-    /// Whether it is certain that it did not happen.
+    /// Whether the request definitely had no effect.
     #[must_use]
     pub const fn is_certain(&self) -> bool {
         matches!(self, Self::Refused(..))

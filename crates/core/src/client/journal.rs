@@ -1,8 +1,8 @@
-//! What a client writes down so that what it was told to say outlives it.
+//! The client's journal, which lets unsent messages survive a restart.
 //!
-//! The machine says what to write ([`Note`]), and lets no message leave before its words and its id
-//! are written: a client that begins again with the same notes ([`Journal`]) sends what was not
-//! replicated under the same ids, and no server takes any of it twice. Files are the driver's.
+//! The state machine emits records ([`Note`]) and sends no message before its text and id are
+//! persisted. A client that restarts with those records ([`Journal`]) resends unreplicated messages
+//! under the same ids, so no server accepts one twice. The driver does the file I/O.
 
 use std::collections::BTreeMap;
 
@@ -13,41 +13,42 @@ use crate::wire::session::{Level, Target, id_and_name};
 
 use super::meant::named;
 
-/// The highest number that a message may have. The next client counts on from what it finds.
+/// The highest valid message number. The next client continues from the highest number that it
+/// finds.
 const NTH_MAX: u64 = 1 << 48;
 
-/// One thing to write down. Messages are numbered in the order they were said; no number is used
-/// twice while its message is open.
+/// A journal record. Messages are numbered in submission order, and a number is not reused while
+/// its message is pending.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Note {
-    /// Whose messages these are.
+    /// The account that owns the messages.
     Account(AccountId),
-    /// Something was said.
+    /// A message was submitted.
     Said {
         /// Its number.
         nth: u64,
-        /// To whom.
+        /// The recipient.
         to: Target,
-        /// What.
+        /// The text.
         text: String,
-        /// How safe it must be before its first answer.
+        /// The durability level required before the first acknowledgement.
         level: Level,
     },
-    /// A message goes by this id from now on.
+    /// A message was assigned this id.
     Named {
         /// Its number.
         nth: u64,
         /// Its id.
         mid: Mid,
     },
-    /// The nick that a message was said to means this account.
+    /// The recipient's nick was resolved to this account.
     Meant {
         /// Its number.
         nth: u64,
-        /// Whom.
+        /// The recipient's account.
         account: AccountId,
     },
-    /// A message is replicated or refused: it is not to be sent again.
+    /// A message was replicated or rejected and must not be resent.
     Done {
         /// Its number.
         nth: u64,
@@ -55,20 +56,21 @@ pub enum Note {
 }
 
 impl Note {
-    /// Notes as bytes.
+    /// Encodes records as bytes.
     pub fn encode(notes: &Vec<Self>) -> Vec<u8> {
         let mut bytes = Vec::new();
         crate::wire::Payload::append(notes, &mut bytes);
         bytes
     }
 
-    /// Reads notes; `None` if these bytes are none, or number a message as no client does.
+    /// Decodes records. Returns `None` if the bytes are malformed or a message number is out of
+    /// range.
     pub fn decode(bytes: &[u8]) -> Option<Vec<Self>> {
         let notes: Option<Vec<Self>> = crate::wire::Payload::parse(0, bytes).ok();
         notes.filter(|notes| notes.iter().all(|note| note.nth() <= NTH_MAX))
     }
 
-    /// The number of the message it is about; 0: of none.
+    /// The number of the message that the record refers to, or 0 for none.
     const fn nth(&self) -> u64 {
         match self {
             Self::Account(_) => 0,
@@ -83,27 +85,27 @@ impl Note {
 /// A message that waits to be replicated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Waiting {
-    /// To whom.
+    /// The recipient.
     pub to: Target,
-    /// What.
+    /// The text.
     pub text: String,
-    /// How safe it must be before its first answer.
+    /// The durability level required before the first acknowledgement.
     pub level: Level,
-    /// Its id, once it has one: a server may know it.
+    /// Its id, once assigned. A server may already know it.
     pub mid: Option<Mid>,
 }
 
-/// What notes say in all.
+/// The state that results from applying journal records.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Journal {
     account: Option<AccountId>,
-    /// By number, which is the order in which they were said.
+    /// Pending messages by number, which is submission order.
     messages: BTreeMap<u64, Waiting>,
-    /// The rooms of those that go by an id.
+    /// The rooms of the messages that are addressed by room id.
     rooms: BTreeMap<u64, RoomId>,
 }
 
-/// Where a message goes, as it is written down: to that room, if it is known.
+/// The target as it is stored in the journal, bound to `room` if that is known.
 pub(super) fn written(to: &Target, room: Option<RoomId>) -> Target {
     match (to, room) {
         (Target::Room(name), Some(room)) => Target::Room(named(room, name)),
@@ -112,7 +114,7 @@ pub(super) fn written(to: &Target, room: Option<RoomId>) -> Target {
 }
 
 impl Journal {
-    /// Takes a note. One about a message that is not open says nothing.
+    /// Applies a record. Records about messages that are not pending are ignored.
     pub fn apply(&mut self, note: Note) {
         match note {
             Note::Account(account) => self.account = Some(account),
@@ -142,7 +144,7 @@ impl Journal {
         }
     }
 
-    /// The fewest notes that say the same.
+    /// The shortest list of records that reproduces this state.
     pub fn notes(&self) -> Vec<Note> {
         let mut notes: Vec<Note> = self.account.map(Note::Account).into_iter().collect();
         for (nth, message) in &self.messages {
@@ -154,22 +156,22 @@ impl Journal {
         notes
     }
 
-    /// Whose messages these are, if it is known.
+    /// The account that owns the messages, if known.
     pub const fn account(&self) -> Option<AccountId> {
         self.account
     }
 
-    /// The messages that wait, in the order they were said, by number.
+    /// The pending messages by number, in submission order.
     pub const fn messages(&self) -> &BTreeMap<u64, Waiting> {
         &self.messages
     }
 
-    /// The room of a message, if it goes by its id.
+    /// The room of a message that is addressed by room id.
     pub(super) fn room(&self, nth: u64) -> Option<RoomId> {
         self.rooms.get(&nth).copied()
     }
 
-    /// Whether nothing waits.
+    /// Whether no message is pending.
     pub fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
@@ -195,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_journal_is_what_its_notes_say_and_its_notes_are_the_fewest_that_say_it() {
+    fn journal_round_trips_through_minimal_records() {
         let account = AccountId::new(7);
         let all = [
             said(1),

@@ -1,4 +1,5 @@
-//! Which lines the program is told, and what they prove: each once, though servers tell them again.
+//! Delivers each timeline entry to the application once, even if servers repeat it, and advances
+//! the cursor.
 
 use super::session::Stream;
 use super::tip::SKEW_MAX_MS;
@@ -7,15 +8,15 @@ use crate::types::event::{Body, Event};
 use crate::types::time::{Key, Time};
 use crate::wire::session::{Gap, Line, Moved, Shown, Target};
 
-/// A line that was longer under way has waited in a queue.
+/// An entry that took longer than this to arrive has waited in a queue.
 const FRESH_MS: u64 = 1000;
 
 impl Client {
     pub(super) fn on_gap(&mut self, now: Time, gap: Gap) {
-        // None: of a room just closed.
+        // `None` means that the room was just closed.
         let target = self.rooms.target(gap.room).or(gap.with.map(Target::Account));
         if let Some(target) = target {
-            // What proved less than it seemed is taken back.
+            // Roll the cursor back, because entries that it covers may be missing.
             self.cursor.clone_from(&self.base);
             self.rereads.start(gap.room, target, gap.since);
             self.pump(now);
@@ -31,8 +32,8 @@ impl Client {
         self.prove(now, key);
     }
 
-    /// A message has another place. It is news only to a client that could not be told it in the
-    /// old one; the others may have forgotten its identity.
+    /// Handles a message that moved in the timeline. It is new only to a client that could not have
+    /// received it at its old position. Other clients may have forgotten its id.
     pub(super) fn on_moved(&mut self, now: Time, moved: Moved) {
         if self.base.covers(moved.from.event()) {
             self.prove(now, moved.shown.line.key());
@@ -41,9 +42,10 @@ impl Client {
         }
     }
 
-    /// A server tells the events of a log in their order, so this one proves those before it,
-    /// unless lines may have been left out: while missed ones are replayed room by room, while a
-    /// room is read again, and when it comes so late that this client is slow.
+    /// Advances the cursor to `key`. A server sends a log's events in order, so one event implies
+    /// those before it, unless entries may have been skipped: during the room-by-room replay of
+    /// missed entries, during a refetch, or when the event is so late that this client must be
+    /// slow.
     pub(super) fn prove(&mut self, now: Time, key: Key) {
         let live =
             matches!(&self.phase, Phase::Attached(session) if session.stream == Stream::Live);
@@ -54,9 +56,9 @@ impl Client {
         }
     }
 
-    /// Tells a line, unless it was told before.
+    /// Delivers an entry unless it is a duplicate.
     pub(super) fn show(&mut self, now: Time, line: Line) {
-        // A server that lacked it when this client came now has it too.
+        // A server that lacked the event when this client attached has now received it.
         if self.rooms.was_told(line.event.room, line.key().event(), &self.attached_with) {
             return;
         }
@@ -66,7 +68,7 @@ impl Client {
         }
     }
 
-    /// Learns whose direct messages a room holds, and whom a nick in the outbox meant.
+    /// Learns the other party of a direct conversation, and resolves nicks in the outbox.
     fn note_direct(&mut self, event: &Event) {
         let (Some(me), Some(Body::Direct(body))) = (self.account, direct_body(event)) else {
             return;
@@ -79,7 +81,7 @@ impl Client {
     }
 }
 
-/// Decodes direct messages alone: other bodies are the program's to read.
+/// Decodes only direct messages. Other bodies are left to the application.
 fn direct_body(event: &Event) -> Option<Body> {
     (event.kind == super::rooms::KIND_DIRECT).then(|| event.body()).flatten()
 }

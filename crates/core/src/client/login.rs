@@ -1,7 +1,7 @@
-//! What comes before the attach: logging in by name and password or by a reset link, and checking a new name.
+//! The steps before an attach: logging in with a password or a reset link, and checking a new name.
 //!
-//! The password is kept until a server has given a token for it or has refused it, and no longer. A client that was
-//! somebody before goes on as he was if it is refused.
+//! The password is kept only until a server has exchanged it for a token or rejected it. If it is
+//! rejected, the client continues with its previous account, if any.
 
 use super::io::{ClientEvent, Conn, Failure, LostWhy, Output};
 use super::journal::Journal;
@@ -18,12 +18,13 @@ use crate::types::vector::Vector;
 use crate::wire::session::{Asked, Code, FEATURES_SINCE, Fact, Refused, Request};
 
 impl Client {
-    /// Becomes the account of that name and password, at the next server that answers. If that is another account,
-    /// nothing is left of the rooms that were open. A refusal is told as a [`ClientEvent::Notice`]; a client that has
-    /// no token to go on with ends by it.
+    /// Logs in at the next server that answers. If this switches accounts, all open rooms are
+    /// dropped. A rejection is reported as a [`ClientEvent::Notice`], or ends the client if it has
+    /// no token to fall back on.
     ///
     /// # Errors
-    /// Something that was said is not safe yet and would be said by the wrong account, or the server is too old.
+    /// Fails if a message is not yet replicated and would be sent by the wrong account, or if the
+    /// server is too old.
     pub fn log_in(&mut self, now: Time, login: Login) -> Result<(), Failure> {
         self.authenticate(now, &login)
     }
@@ -87,14 +88,15 @@ impl Client {
         Ok(())
     }
 
-    /// Whether all that waits was left from last time, and this client has no token to say it with, as where the
-    /// account has a new password. Then it is said by whoever logs in, if it is his.
+    /// Whether all pending messages were restored from the journal and the client has no token to
+    /// send them with, as after a password change. They are then sent after the login, if they
+    /// belong to that account.
     fn waits_for_login(&self) -> bool {
         let is_all = |left: &Journal| left.messages().len() == self.outbox.len();
         self.token.is_empty() && self.config.journal.as_ref().is_some_and(is_all)
     }
 
-    /// Says name and password, if there are any to say; tells whether.
+    /// Sends the pending login, if any, and returns whether it did.
     pub(super) fn say_login(&mut self, conn: Conn) -> bool {
         let Some(login) = self.login.clone() else { return false };
         let request = self.request_id();
@@ -102,7 +104,7 @@ impl Client {
         true
     }
 
-    /// A server tells something before it has taken this client.
+    /// Handles an update that arrives before the attach.
     pub(super) fn on_fact_before(&mut self, now: Time, conn: Conn, fact: &Fact) {
         let Some(LoggedIn { account, token }) = LoggedIn::read(fact) else { return };
         if self.login.take().is_none() || self.ends_for_another(conn, account) {
@@ -112,16 +114,16 @@ impl Client {
             self.become_another(account);
         }
         self.token = token;
-        // It goes by its own name.
+        // Use the account's own name.
         self.nick = None;
         self.attach_now(now, conn);
     }
 
-    /// Nothing of what was told to another account is this one's.
+    /// Discards all state that belonged to the previous account.
     fn become_another(&mut self, account: AccountId) {
         if self.account.is_some() {
             self.outbox.note_account(account);
-            // What the one before asked for is not done to this one.
+            // Requests of the previous account must not be applied to this one.
             for (ticket, _) in self.asks.drain() {
                 self.emit(ClientEvent::Failed { ticket, failure: Failure::Ended });
             }
@@ -135,10 +137,10 @@ impl Client {
         self.called = String::new();
     }
 
-    /// The password was refused, or not looked at.
+    /// Handles a login that was rejected or could not be checked.
     pub(super) fn on_login_refused(&mut self, now: Time, conn: Conn, refused: Refused) {
         if matches!(refused.code, Code::Busy | Code::NotReady | Code::ClockSkew | Code::Storage) {
-            // Another server may look at it.
+            // Another server may be able to check it.
             return self.fail_over(now, LostWhy::Unable(refused.code, refused.reason));
         }
         self.login = None;
@@ -149,7 +151,7 @@ impl Client {
         self.attach_now(now, conn);
     }
 
-    /// Attaches over a connection on which something was said before.
+    /// Attaches over a connection that has already carried a request.
     pub(super) fn attach_now(&mut self, now: Time, conn: Conn) {
         let Phase::Attaching { addr, until, .. } = &mut self.phase else { return };
         *until = now + self.dialer.patience(addr);

@@ -1,20 +1,21 @@
-//! Which room the program means by a name: the one that it had open under that name when it said so. That room is asked
-//! for by its id, so that nothing goes to another one that is called so by then.
+//! Binds a room name to the room that was open under that name when the application used it. The
+//! room is then addressed by id, so that nothing reaches another room that has taken the name
+//! since.
 
 use crate::types::id::RoomId;
 use crate::types::name::fold;
 use crate::wire::session::{IDS_SINCE, Target, by_id};
 
-/// See the module.
+/// A room name and the room that it referred to.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Meant<'a> {
     pub(super) name: &'a str,
-    /// `None`: no room was open under that name. Servers find one by it.
+    /// `None` if no room was open under the name. The server then resolves the name.
     pub(super) room: Option<RoomId>,
 }
 
 impl Meant<'_> {
-    /// As a server of that minor version takes it. An older one has no rooms that were renamed.
+    /// Encodes the reference for a server of version `minor`. Older servers have no renamed rooms.
     pub(super) fn said(self, minor: u16) -> String {
         match self.room {
             Some(room) if minor >= IDS_SINCE => by_id(room, self.name),
@@ -22,7 +23,7 @@ impl Meant<'_> {
         }
     }
 
-    /// Whether that is the same room.
+    /// Whether both refer to the same room.
     pub(super) fn is(self, other: Meant<'_>) -> bool {
         match (self.room, other.room) {
             (Some(room), Some(other)) => room == other,
@@ -31,9 +32,10 @@ impl Meant<'_> {
     }
 }
 
-/// How a program names a room that it had open, perhaps before it began again: by its name, if a room's id follows from
-/// that; else by its id. That of a private group does not follow, nor that of a room with a new name, and another room
-/// may be called so where nobody has heard of it.
+/// Returns the string with which an application refers to a room that it had open, possibly before
+/// a restart: the name if the id is derived from it, otherwise the id. The ids of private groups
+/// and renamed rooms are not derived from their names, and a server that does not know them may
+/// have another room with that name.
 pub fn named(room: RoomId, name: &str) -> String {
     let follows = RoomId::public(name);
     if room == follows || room == follows.successor() {
@@ -42,7 +44,7 @@ pub fn named(room: RoomId, name: &str) -> String {
     by_id(room, name)
 }
 
-/// Where something goes, as a server of that minor version takes it: to that room, if it goes to one.
+/// Encodes a target for a server of version `minor`. A room target is bound to `room`.
 pub(super) fn target(to: &Target, room: Option<RoomId>, minor: u16) -> Target {
     match to {
         Target::Room(name) => Target::Room(Meant { name, room }.said(minor)),
@@ -55,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_room_goes_by_its_name_if_its_id_follows_from_that() {
+    fn room_is_named_if_id_derives_from_name() {
         let lobby = RoomId::public("lobby");
         let by_name = [lobby, lobby.successor()].map(|room| named(room, "Lobby"));
         assert_eq!(by_name, ["Lobby", "Lobby"]);

@@ -1,14 +1,15 @@
-//! A client as a pure state machine: it holds what its program said and saw, and finds a server.
+//! The client as a pure state machine: it tracks what the application sent and received, and finds
+//! a server.
 //!
-//! It decides which server to attach to and when to leave it (a silent one after two seconds, one
-//! whose process is gone after a probe), keeps every message until it is replicated and sends it
-//! again under the same [`Mid`] after a fail-over, and tells its program each line
-//! once: by identity within what it remembers, by its cursor before that. It leaves to its driver
-//! the connections, the clock and the files, and to its program what to show.
+//! It decides which server to attach to and when to leave it (a silent server after two seconds, a
+//! dead one after a probe). It keeps every message until it is replicated and resends it under the
+//! same [`Mid`] after a failover. It delivers each timeline entry once, deduplicating recent
+//! entries by id and older ones by its cursor. The driver provides connections, the clock and
+//! files, and the application decides what to show.
 //!
-//! The driver's contract: call [`Client::handle`] for what happened and [`Client::handle_timeout`]
-//! when [`Client::next_deadline`] has come (or at any time); after each call drain
-//! [`Client::poll_output`] and do what it says, in order. The first `handle_timeout` dials.
+//! The driver calls [`Client::handle`] for each input and [`Client::handle_timeout`] when
+//! [`Client::next_deadline`] is reached (or at any time). After each call it drains
+//! [`Client::poll_output`] and executes the outputs in order. The first `handle_timeout` dials.
 
 mod ask;
 mod better;
@@ -60,28 +61,28 @@ use session::Session;
 use tip::Tip;
 use unanswered::Asks;
 
-/// Where the client stands with its server.
+/// The connection state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Phase {
-    /// No connection: the next dial is the dialer's to time.
+    /// There is no connection. The dialer decides when to dial next.
     Resting,
-    /// Waits for a connection. Earlier dials may go on aside: see the dialer.
+    /// Waiting for a connection. Earlier dials may continue in the background.
     Dialing { conn: Conn, addr: String, since: Time, probe_until: Option<Time> },
-    /// Waits for the answer to the attach.
+    /// Waiting for the response to the attach.
     Attaching { conn: Conn, addr: String, until: Time, probe_until: Option<Time> },
-    /// Talking.
+    /// A session is established.
     Attached(Session),
-    /// For good: detached, or refused for a reason that no server will see differently.
+    /// Final: the client detached, or was rejected for a reason that applies at every server.
     Ended,
 }
 
-/// A client. See the module.
+/// The client state machine. See the module documentation.
 #[derive(Clone, Debug)]
 pub struct Client {
     config: Config,
-    /// Whether no person reads along.
+    /// Whether no user reads the output.
     unattended: bool,
-    /// Shown to the servers while there is no account.
+    /// The invitation presented to servers while there is no account.
     invitation: Option<Secret>,
     rng: Rng,
     phase: Phase,
@@ -95,37 +96,38 @@ pub struct Client {
     /// Whether to ask if the name is free before making an account.
     checks_name: bool,
     nick: Option<String>,
-    /// The newest change of that name seen.
+    /// The key of the newest name change seen.
     named_at: Option<Key>,
-    /// The name that servers gave, as the program was told.
+    /// The name assigned by the servers, as last reported to the application.
     called: String,
-    /// Everything told in the open rooms, as far as lines and answers prove it: what a server must
-    /// have before it takes this session over, and need not tell again.
+    /// Everything delivered in the open rooms, as far as entries and responses prove it. A server
+    /// must have these events before it takes over the session, and need not deliver them again.
     cursor: Vector,
-    /// The same as far as tokens prove it. A line proves less when a slow client's lines are being
-    /// dropped: those of its log in another room, dropped before it, are announced after it.
+    /// Like `cursor`, but only as far as tokens prove it. An entry proves less while a slow
+    /// client's entries are being dropped, because earlier drops from its log in another room are
+    /// announced after it.
     base: Vector,
-    /// What tokens proved when this server was asked to take the session over.
+    /// The value of `base` when this server was asked to take over the session.
     attached_with: Vector,
     rooms: Rooms,
     outbox: Outbox,
     asks: Asks,
     rereads: Rereads,
-    /// Why the next refusal comes.
+    /// The detailed reason for the next rejection.
     refused_for: Option<RefusedFor>,
     refusals: Refusals,
     tip: Tip,
-    /// Whether the program knows that no server takes messages.
+    /// Whether the application knows that no server accepts messages.
     holds: bool,
-    /// Since when the program has been told that it is without a server.
+    /// When the application was notified that the server was lost.
     lost_at: Option<Time>,
-    /// When the machine last ran: a long gap means that the whole client stood still.
+    /// When the state machine last ran. A long gap means that the whole client was stalled.
     ran_at: Time,
     outputs: VecDeque<Output>,
 }
 
 impl Client {
-    /// A client that knows these servers; `seed` drives its message ids and its jitter.
+    /// Creates a client. `seed` drives its message ids and jitter.
     pub fn new(config: Config, seed: u64) -> Self {
         let mut rng = Rng::new(seed);
         let dialer = Dialer::new(&config, &mut rng);
@@ -168,17 +170,17 @@ impl Client {
         }
     }
 
-    /// The same client where no person reads along: the direct messages that it is told still wait
-    /// for the account's person. Servers that do not know of that take it for read.
+    /// Marks the client as unattended: direct messages delivered to it stay unread for the
+    /// account's user. Older servers mark them as read.
     #[must_use]
     pub fn unattended(mut self) -> Self {
         self.unattended = true;
         self
     }
 
-    /// The same client with a link, for servers that let no guests in without one. An invitation is used when the
-    /// account is made; to come into the room that it is for, ask [`UseInvitation`] besides. A link that makes an
-    /// owner lets in whoever is to open it.
+    /// Sets the secret of a link, for servers that admit no guests without one. An invitation is
+    /// used when the account is created. To join the room that it is for, also send
+    /// [`UseInvitation`]. An owner link admits whoever opens it.
     ///
     /// [`UseInvitation`]: crate::chat::features::invite::UseInvitation
     #[must_use]
@@ -187,48 +189,49 @@ impl Client {
         self
     }
 
-    /// The newest token: whoever keeps it is this account.
+    /// The newest token. Anyone who holds it can act as this account.
     pub fn token(&self) -> &[u8] {
         &self.token
     }
 
-    /// What was shown of the client's rooms.
+    /// The events delivered in the client's rooms.
     pub const fn cursor(&self) -> &Vector {
         &self.cursor
     }
 
-    /// Whether lines that the server dropped are being read again: they are told when all of them are
-    /// there.
+    /// Whether entries that the server dropped are being refetched. They are delivered once all
+    /// have arrived.
     pub fn is_rereading(&self) -> bool {
         !self.rereads.is_empty()
     }
 
-    /// The account, once a server has said it.
+    /// The account, once a server has reported it.
     pub const fn account(&self) -> Option<AccountId> {
         self.account
     }
 
-    /// The name the account goes by, as far as it is known.
+    /// The account's name, as far as it is known.
     pub fn called(&self) -> &str {
         &self.called
     }
 
-    /// The servers' clock, unix milliseconds; 0 before the first of them answered.
+    /// The servers' clock in Unix milliseconds, or 0 before the first server has answered.
     pub fn clock_ms(&self, now: Time) -> u64 {
         self.tip.clock_ms(now)
     }
 
-    /// Which of this client's own messages that is, while it is not known to be replicated.
+    /// The ticket of one of this client's messages, until it is known to be replicated.
     pub fn ticket_of(&self, mid: Mid) -> Option<Ticket> {
         self.outbox.ticket_of(mid)
     }
 
-    /// The id of a message that failed and that a server may have taken all the same: it comes with that id then.
+    /// The id of a failed message that a server may still have accepted. If so, it will arrive with
+    /// that id.
     pub fn given_up(&self, ticket: Ticket) -> Option<Mid> {
         self.outbox.given_up(ticket)
     }
 
-    /// The server attached to.
+    /// The server that the client is attached to.
     pub const fn server(&self) -> Option<&Slot> {
         match &self.phase {
             Phase::Attached(session) => Some(&session.server),
@@ -236,7 +239,7 @@ impl Client {
         }
     }
 
-    /// The servers known, those of the last `Welcome` with their names.
+    /// The known servers with their names, including those of the last `Welcome`.
     pub fn servers(&self) -> Vec<ServerAddr> {
         self.dialer.named()
     }
@@ -251,33 +254,33 @@ impl Client {
         self.rooms.known_name(room)
     }
 
-    /// Why things were refused that the program was told of as [`Failure`]s.
+    /// The detailed reasons for rejections that were reported as [`Failure`]s.
     pub const fn refusals(&self) -> &Refusals {
         &self.refusals
     }
 
-    /// How many more messages fit the window of unanswered ones; a [`Command::Send`] beyond a
-    /// window more is refused as busy.
+    /// How many more messages fit in the window of unacknowledged messages. A [`Command::Send`] far
+    /// beyond the window is rejected as busy.
     pub fn sends_free(&self) -> usize {
         WINDOW_MAX.saturating_sub(self.outbox.unanswered())
     }
 
-    /// Messages not answered yet, and messages not known to be replicated yet.
+    /// The number of unacknowledged messages, and the number not yet known to be replicated.
     pub fn outstanding(&self) -> (usize, usize) {
         (self.outbox.unanswered(), self.outbox.len())
     }
 
-    /// Whether the client has ended for good.
+    /// Whether the client has ended permanently.
     pub const fn is_ended(&self) -> bool {
         matches!(self.phase, Phase::Ended)
     }
 
-    /// The next thing to do.
+    /// Returns the next output for the driver.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.outputs.pop_front()
     }
 
-    /// Takes in what has happened.
+    /// Handles an input.
     pub fn handle(&mut self, now: Time, input: Input) {
         self.woke(now);
         match input {
@@ -314,7 +317,7 @@ impl Client {
         self.write_down();
     }
 
-    /// Hands over what is to be kept.
+    /// Emits the pending journal records.
     fn write_down(&mut self) {
         if let Some((batch, notes)) = self.outbox.take_notes() {
             self.outputs.push_back(Output::Keep(batch, notes));
@@ -381,17 +384,19 @@ impl Client {
         RequestId(self.last_request)
     }
 
-    /// A name for something that is said or changed.
+    /// Creates an id for a message or a change.
     fn new_mid(&mut self, now: Time) -> Mid {
         let mid = self.tip.next_mid(now, &mut self.rng);
-        // Before a server has told the time it is of no time, and what comes next need not be above it.
+        // Until a server has reported the time, the id has no valid timestamp, so later ids need
+        // not exceed it.
         if self.tip.clock_ms(now) > 0 {
             self.tip.used(mid);
         }
         mid
     }
 
-    /// The session, if `conn` is it and not an older one whose last inputs are still coming.
+    /// The session, if `conn` is its connection and not an older one whose last inputs are still
+    /// arriving.
     fn session(&mut self, conn: Conn) -> Option<&mut Session> {
         match &mut self.phase {
             Phase::Attached(session) if session.conn == conn => Some(session),
@@ -399,9 +404,9 @@ impl Client {
         }
     }
 
-    /// Silence is not held against a server while this whole process stood still (suspended, or
-    /// its program was slow), nor as much of it as this process is late: the machine runs at least
-    /// every ping while it is attached.
+    /// Avoids blaming the server for silence while this process was stalled (suspended, or blocked
+    /// by its application) or late. While attached, the state machine normally runs at least once
+    /// per ping interval.
     fn woke(&mut self, now: Time) {
         let ran_at = std::mem::replace(&mut self.ran_at, now);
         let timing = &self.config.timing;
@@ -420,7 +425,7 @@ impl Client {
     fn on_item(&mut self, now: Time, conn: Conn, item: Item) {
         if let Phase::Attaching { conn: attaching, probe_until, .. } = &mut self.phase {
             if *attaching == conn {
-                // Whatever it says, it is there.
+                // Any item proves that the server is alive.
                 *probe_until = None;
                 match item {
                     Item::Welcome(welcome) => self.on_welcome(now, conn, welcome),

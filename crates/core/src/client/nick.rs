@@ -1,4 +1,4 @@
-//! By which name the account goes, and which one it asks for at the next server.
+//! Tracks the account's name and the name to request at the next server.
 
 use super::Client;
 use super::ask::Answer;
@@ -9,25 +9,25 @@ use crate::types::time::Key;
 use crate::wire::session::{Named, check_nick};
 
 impl Client {
-    /// The name by which a server greets this session.
+    /// Handles the name in a server's `Welcome`.
     pub(super) fn on_called(&mut self, nick: String) {
         match &self.nick {
-            // It had that name, and nobody else took it. So its account has taken another one since, and the server
-            // says so next.
+            // The client had the requested name and nobody else took it. So the account has changed
+            // its name since, which the server reports next.
             Some(wish) if self.called == *wish && !nick.starts_with(&format!("{wish}~")) => {}
             Some(wish) if *wish != nick && self.called != nick => {
                 let taken = Some(wish.clone());
                 self.emit(ClientEvent::Named { nick: nick.clone(), taken });
             }
             Some(_) => {}
-            // A name with a mark was given instead of another one: nobody may ask for it.
+            // A name with a suffix is a substitute for a taken one and cannot be requested.
             None => self.nick = check_nick(&nick).is_ok().then(|| nick.clone()),
         }
         self.called = nick;
     }
 
     pub(super) fn on_named(&mut self, named: Named) {
-        // What to ask for after a fail-over: the wish, so that a name that comes free is had.
+        // After a failover, request the preferred name again in case it has become free.
         self.nick = Some(named.taken.clone().unwrap_or_else(|| named.nick.clone()));
         self.called.clone_from(&named.nick);
         if named.request == RequestId(0) {
@@ -37,7 +37,7 @@ impl Client {
         }
     }
 
-    /// Another session of the account changed the name: this one keeps to it after a fail-over.
+    /// Adopts a name change made by another session of the account, so that it survives a failover.
     pub(super) fn note_name(&mut self, event: &Event, key: Key) {
         if event.kind != super::rooms::KIND_NICK || Some(event.actor) != self.account {
             return;

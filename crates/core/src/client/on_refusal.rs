@@ -1,7 +1,7 @@
-//! What a refusal means: it is asked again later, or of another server, or the program is told.
+//! Handles rejections: retry later, retry at another server, or report to the application.
 //!
-//! A server says why by a code; a newer one says it more finely by a fact before that. What of this the program may ask
-//! for is kept in `reasons.rs`.
+//! A server gives an error code. A newer server first sends an update with a detailed reason, which
+//! `reasons.rs` stores for the application.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::types::id::RequestId;
 use crate::types::time::Time;
 use crate::wire::session::{ClosedWhy, Code, Refused, RoomClosed, Why};
 
-/// A refused write is repeated after at least this.
+/// The minimum delay before a rejected write is retried.
 const RETRY_MIN: Duration = Duration::from_millis(10);
 
 impl Client {
@@ -50,13 +50,13 @@ impl Client {
                 self.on_refused_for_good(refused);
             }
             Code::BadMid if self.outbox.expects(refused.request) => {
-                // What this client took for the server's clock is not.
+                // This client's estimate of the server's clock is wrong.
                 if !self.outbox.is_paused() {
                     self.ping(now);
                 }
                 self.say_later(now, refused.request);
             }
-            // Another server may have it in a room that this one does not know: they will hear of each other.
+            // Another server may have accepted it in a room that this server does not know yet.
             Code::Unknown
                 if self.is_not_here(refused.request)
                     && self.outbox.may_be_taken(refused.request) =>
@@ -69,7 +69,7 @@ impl Client {
             Code::Busy | Code::NotReady | Code::ClockSkew | Code::Storage => {
                 self.fail_over(now, LostWhy::Unable(refused.code, refused.reason));
             }
-            // Forbidden: the account is suspended, on all servers.
+            // `Forbidden` means that the account is suspended on all servers.
             Code::BadToken | Code::Protocol | Code::Forbidden
                 if refused.request == RequestId(0) =>
             {
@@ -90,27 +90,28 @@ impl Client {
         }
     }
 
-    /// A message came too early, and is said again later, if not for ever.
+    /// Schedules a retry of a message that arrived too early, or fails it after too many retries.
     fn say_later(&mut self, now: Time, request: RequestId) {
         if let Some(ticket) = self.outbox.too_early(now, request) {
             self.emit(ClientEvent::Failed { ticket, failure: Failure::TimedOut });
         }
     }
 
-    /// Whether that is refused because the server does not know a room that another one may know.
+    /// Whether the request was rejected because this server does not know a room that another may
+    /// know.
     fn is_not_here(&self, request: RequestId) -> bool {
         self.refused_for.is_some_and(|told| told.request == request && told.why == Why::NotHere)
     }
 
-    /// A request is made again later.
+    /// Schedules a retry of a request.
     fn postpone(&mut self, request: RequestId, again: Time) {
         if !(self.outbox.busy(request, again) || self.rereads.busy(request, again)) {
             self.asks.busy(request, again);
         }
     }
 
-    /// This server cannot do that now. Another one may. If there is none, what is said is held back and
-    /// tried again here: its client would only go round in circles.
+    /// Handles a request that this server cannot serve now. The client fails over if another server
+    /// might. Otherwise it holds messages and retries here, instead of cycling through the servers.
     fn on_unable(&mut self, now: Time, refused: Refused) {
         let Phase::Attached(session) = &self.phase else { return };
         let server = session.server.clone();
@@ -124,11 +125,11 @@ impl Client {
         };
         match again {
             Some(again) if again <= now => {
-                // That it was not carried out is known.
+                // The request is known not to have been executed.
                 self.postpone(request, now);
                 self.fail_over(now, why);
             }
-            // Another one was left a moment ago, and may take it.
+            // Another server was left a moment ago and may accept it.
             Some(again) if again <= soon => self.postpone(request, again),
             Some(again) if self.outbox.expects(request) => {
                 self.outbox.hold(request, again);
@@ -153,7 +154,7 @@ impl Client {
                 Some(Turned::New(ticket, doubtful)) => {
                     self.fail(ticket, Failure::refused(code, reason, doubtful), why);
                 }
-                // Not if the room keeps it no more: then it is gone everywhere.
+                // No warning if the message has expired, because it is then gone everywhere.
                 Some(Turned::Again) if code == Code::Kicked => self.warn_of_stored(&reason),
                 Some(Turned::Again) | None => {}
             }
@@ -174,7 +175,7 @@ impl Client {
                     }
                     self.fail(ticket, Failure::refused(code, reason, doubtful), why);
                 }
-                // This client's own try to open a room again after a fail-over.
+                // This was the client's own attempt to reopen a room after a failover.
                 Some((None, Wish::Ask(Ask::Open { room: name, .. }))) => {
                     let room = room.unwrap_or_else(|| self.rooms.id_of(&name));
                     if is_away {
@@ -188,7 +189,7 @@ impl Client {
         }
     }
 
-    /// Tells the program that something was refused, and why if more of that is known than the code.
+    /// Reports a failure to the application, and records the detailed reason if there is one.
     pub(super) fn fail(&mut self, ticket: Ticket, failure: Failure, why: Option<Why>) {
         if let Some(why) = why {
             self.refusals.note(ticket, why);
@@ -196,7 +197,7 @@ impl Client {
         self.emit(ClientEvent::Failed { ticket, failure });
     }
 
-    /// Said once for each server: there may be many.
+    /// Warns only once per server, because many messages may be affected.
     fn warn_of_stored(&mut self, reason: &str) {
         let Phase::Attached(session) = &mut self.phase else { return };
         if !std::mem::replace(&mut session.warned, true) {

@@ -1,11 +1,11 @@
-//! What the program said and the cluster has not yet made safe.
+//! The outbox: submitted messages that are not replicated yet.
 //!
-//! A message waits as a draft until it may leave (only then is its id made, from the server's
-//! clock), and stays until it is replicated. After a fail-over everything here is sent again, in
-//! order, under the same ids; a server that knows an id answers with its state.
+//! A message is a draft until it can be sent. Only then is its id generated, from the server's
+//! clock. It stays in the outbox until it is replicated. After a failover all messages are resent
+//! in order under the same ids, and a server that knows an id responds with its state.
 //!
-//! With a journal, what is said and the ids are noted, and a message leaves once its notes are
-//! kept: `outbox/notes.rs`. What a server does not take is said again, or given up: `outbox/not_taken.rs`.
+//! With a journal, a message is sent only after its text and id are persisted
+//! (`outbox/journaling.rs`). Rejected messages are retried or abandoned (`outbox/retry.rs`).
 
 mod not_taken;
 mod notes;
@@ -23,36 +23,36 @@ use super::meant::{Meant, target};
 pub(super) use not_taken::Turned;
 use notes::{Notes, Wanted};
 
-/// The most messages that may be sent and not answered.
+/// The maximum number of sent but unacknowledged messages.
 pub const WINDOW_MAX: usize = 256;
-/// The most drafts, which wait to be sent. More are refused as busy.
+/// The maximum number of drafts waiting to be sent. Further messages are rejected as busy.
 pub const DRAFTS_MAX: usize = 4096;
-/// The most messages kept until they are replicated. Beyond that, drafts wait. In a cluster without a majority, what is
-/// kept here is the only copy besides the one on a server's disk.
+/// The maximum number of messages retained until they are replicated. Beyond that, drafts wait. In
+/// a cluster without a majority, the outbox holds the only copy besides the one on a server's disk.
 const KEPT_MAX: usize = 65_536;
 
-/// How many messages are sent each second, and at once: a tenth less than a server takes from one session by default.
-/// If a message is refused as busy, those behind it that are already under way overtake it. So a client that stays
-/// below the limit keeps its order.
+/// The send rate and burst size: a tenth below a server's default limit per session. Messages in
+/// flight overtake one that is rejected as busy, so staying below the limit preserves order.
 const PACE: u32 = 900;
 const BURST: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Kept {
-    /// The order in which messages were said.
+    /// The position in submission order.
     nth: u64,
     ticket: Ticket,
     to: Target,
-    /// The room that was open under that name when it was said, or where a server put it.
+    /// The room that was open under the name at submission, or the room where a server stored the
+    /// message.
     room: Option<RoomId>,
     text: String,
     wanted: Level,
     at: Time,
     reached: Option<Level>,
     key: Option<Key>,
-    /// Whether a server may have taken it without saying so.
+    /// Whether a server may have accepted it without acknowledging it.
     doubtful: bool,
-    /// Since when servers say that its id is in their future.
+    /// Since when servers have reported that its id is in the future.
     early_since: Option<Time>,
 }
 
@@ -79,7 +79,7 @@ impl Kept {
     }
 }
 
-/// What may be done next.
+/// The next action of the outbox.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     /// Give the oldest draft an id.
@@ -88,7 +88,7 @@ pub(super) enum Step {
     Send,
 }
 
-/// A message that reached a level.
+/// A message that reached a durability level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Settled {
     pub(super) ticket: Ticket,
@@ -104,24 +104,23 @@ pub(super) struct Settled {
 pub(super) struct Outbox {
     last_nth: u64,
     drafts: VecDeque<Kept>,
-    /// By id, which is the order in which they were said.
+    /// Messages by id, which is submission order.
     kept: BTreeMap<Mid, Kept>,
-    /// Of those kept, the ones to send (again).
+    /// The retained messages that must be sent or resent.
     unsent: BTreeSet<Mid>,
     asked: BTreeMap<RequestId, Mid>,
-    /// Messages whose id is in the future for the server: when to try again.
+    /// Retry times of messages whose id is in the server's future.
     postponed: BTreeMap<Mid, Time>,
-    /// The most messages in flight for now. It is halved when a message is refused as busy, and grows by one with every
-    /// answer, so that few messages overtake a refused one.
+    /// The current limit on messages in flight. It is halved when a message is rejected as busy and
+    /// grows by one with every response, so that few messages overtake a rejected one.
     window: usize,
     paused_until: Option<Time>,
-    /// When the pace allows a full burst again, and when the next message if one must wait.
+    /// When pacing allows a full burst again, and when it allows the next waiting message.
     rested_at: Time,
     paced_until: Option<Time>,
-    /// How many of those kept have reached no level yet.
+    /// How many retained messages have not reached any level.
     unanswered: usize,
-    /// Messages that were given up, and that a server which is gone may have taken. They are there again if it comes
-    /// back.
+    /// Abandoned messages that a lost server may have accepted. They reappear if it comes back.
     given_up: BTreeMap<Ticket, Mid>,
     notes: Notes,
 }
@@ -157,17 +156,18 @@ impl Outbox {
         self.drafts.len() + self.unanswered
     }
 
-    /// Whether nothing goes for now.
+    /// Whether sending is paused.
     pub(super) const fn is_paused(&self) -> bool {
         self.paused_until.is_some()
     }
 
-    /// The number of the last message that was said.
+    /// The number of the last submitted message.
     pub(super) const fn last_said(&self) -> u64 {
         self.last_nth
     }
 
-    /// Whether this server has taken all that was said in a room up to that message, also what is said again here.
+    /// Whether this server has accepted all messages for `room` up to number `upto`, including
+    /// resent ones.
     pub(super) fn has_said(&self, room: Meant<'_>, upto: u64) -> bool {
         let is_it = |kept: &Kept| kept.nth <= upto && kept.is_for(room);
         let being_kept = self.notes.handed.values().chain([&self.notes.waits]);
@@ -176,12 +176,12 @@ impl Outbox {
         !self.drafts.iter().any(is_it) && !waits.any(|mid| self.kept.get(mid).is_some_and(is_it))
     }
 
-    /// When something that waits may go.
+    /// When a waiting message can next be sent.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         self.postponed.values().copied().chain(self.paused_until).chain(self.paced_until).min()
     }
 
-    /// Something was said; to that room, if it is known.
+    /// Queues a message, bound to `room` if that is known.
     pub(super) fn submit(
         &mut self,
         at: Time,
@@ -205,7 +205,7 @@ impl Outbox {
         Ok(())
     }
 
-    /// What may be done now.
+    /// The action that is possible now.
     pub(super) fn next_step(&mut self, now: Time) -> Option<Step> {
         if self.paused_until.is_some_and(|until| until <= now) {
             self.paused_until = None;
@@ -229,7 +229,7 @@ impl Outbox {
         }
     }
 
-    /// The oldest draft goes by that id.
+    /// Assigns `mid` to the oldest draft.
     pub(super) fn name(&mut self, mid: Mid) {
         let Some(draft) = self.drafts.pop_front() else { return };
         let nth = draft.nth;
@@ -246,7 +246,7 @@ impl Outbox {
         }
     }
 
-    /// The next message in order, as a server of that minor version takes it.
+    /// The next message in order, encoded for a server of version `minor`.
     pub(super) fn next(&mut self, now: Time, request: RequestId, minor: u16) -> Option<Send> {
         let mid = self.unsent.pop_first()?;
         let kept = self.kept.get(&mid)?;
@@ -261,7 +261,7 @@ impl Outbox {
         })
     }
 
-    /// Takes a message out for good.
+    /// Removes a message permanently.
     fn take_out(&mut self, mid: Mid) -> Option<Kept> {
         self.unsent.remove(&mid);
         self.postponed.remove(&mid);
@@ -288,7 +288,7 @@ impl Outbox {
         self.reached(mid, Level::Replicated, replicas)
     }
 
-    /// Each level is told once; the last one takes the message out.
+    /// Records a durability level. Each is reported once, and the last one removes the message.
     fn reached(&mut self, mid: Mid, level: Level, replicas: u16) -> Option<Settled> {
         let kept = self.kept.get_mut(&mid)?;
         if kept.reached.is_some_and(|reached| reached >= level) {
@@ -305,7 +305,7 @@ impl Outbox {
         Some(Settled { ticket, mid, room, key, level, replicas, at })
     }
 
-    /// The connection is lost: everything not replicated goes again.
+    /// Handles a lost connection by queueing all unreplicated messages again.
     pub(super) fn lost(&mut self) {
         for mid in std::mem::take(&mut self.asked).into_values() {
             if let Some(kept) = self.kept.get_mut(&mid) {
@@ -320,14 +320,16 @@ impl Outbox {
             }
         }
         self.paused_until = None;
-        // The next server counts anew, unless none takes anything: see `hold`.
+        // The next server has its own rate limit. Keep the window at 1 if no server accepts writes:
+        // see `hold`.
         self.rested_at = Time::default();
         if self.window > 1 {
             self.window = WINDOW_MAX;
         }
     }
 
-    /// A nick turned out to mean that account: a retry must not go to the nick's next holder.
+    /// Resolves a message's nick to an account, so that a retry does not go to the nick's next
+    /// holder.
     pub(super) fn resolve(&mut self, mid: Mid, account: AccountId) {
         if let Some(kept) = self.kept.get_mut(&mid)
             && matches!(kept.to, Target::Nick(_))
@@ -338,7 +340,7 @@ impl Outbox {
         }
     }
 
-    /// Takes out everything; whose answers are still owed.
+    /// Empties the outbox and returns the tickets that have not been answered.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
         for mid in self.asked.values() {
             if let Some(kept) = self.kept.get_mut(mid) {

@@ -1,22 +1,23 @@
-//! Why servers refused things, in finer words than the code in a [`Failure`].
+//! Detailed rejection reasons, beyond the code in a [`Failure`].
 //!
-//! A [`Failure`] is what it was in the first release. What more a server says stands here, until the program asks.
+//! [`Failure`] is frozen since the first release, so the details are stored here until the
+//! application asks.
 
 use std::collections::BTreeMap;
 
 use super::io::{Failure, Ticket};
 use crate::wire::session::Why;
 
-/// The most refusals remembered: as many as may wait for a program. Beyond that, the earliest is told by its code
-/// alone.
+/// The maximum number of stored reasons: as many as can be queued for an application. Beyond that,
+/// the oldest is reduced to its code.
 const REFUSALS_MAX: usize = 8192;
 
-/// The last refusals, by what was asked.
+/// The reasons for recent rejections, by ticket.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Refusals(BTreeMap<Ticket, Why>);
 
 impl Refusals {
-    /// Why that failed; `None` if it was not refused.
+    /// Why the request failed, or `None` if it was not rejected.
     pub fn why(&self, ticket: Ticket, failure: &Failure) -> Option<Why> {
         match failure {
             Failure::Refused(code, _) | Failure::Unsure(code, _) => {
@@ -26,7 +27,7 @@ impl Refusals {
         }
     }
 
-    /// Something was refused, and a server said more than a code.
+    /// Records the detailed reason for a rejection.
     pub fn note(&mut self, ticket: Ticket, why: Why) {
         if self.0.len() >= REFUSALS_MAX {
             self.0.pop_first();
@@ -41,7 +42,7 @@ mod tests {
     use crate::wire::session::Code;
 
     #[test]
-    fn what_no_server_said_more_of_or_what_is_long_ago_has_the_reason_of_its_code() {
+    fn unknown_or_evicted_reason_falls_back_to_code() {
         let mut refusals = Refusals::default();
         (0..=REFUSALS_MAX as u64).for_each(|n| refusals.note(Ticket(n), Why::Banned));
         let why = |n, failure| refusals.why(Ticket(n), &failure);

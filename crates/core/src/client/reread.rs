@@ -1,9 +1,9 @@
-//! Reading a room again after a gap.
+//! Refetches a room's history after a gap.
 //!
-//! A server drops lines rather than wait for a slow client, and says so. The client then pages
-//! back as far as the server says that lines may be missing (late lines sort below others that were
-//! told, so meeting a known line proves nothing), and tells what is new, oldest first. Meanwhile the
-//! cursor stands still: a fail-over in between must find it below the gap.
+//! A server drops entries rather than wait for a slow client, and reports the gap. The client then
+//! pages back as far as the server says that entries may be missing, and delivers the new ones,
+//! oldest first. Finding a known entry proves nothing, because late entries sort before delivered
+//! ones. The cursor is frozen meanwhile, so that a failover resumes from before the gap.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ use super::meant::target;
 use super::session::Stream;
 use super::{Client, Phase};
 
-/// The most pages of one room that are read again (50,000 lines, some 15 MiB). More are left to `history`.
+/// The maximum number of pages refetched per room (50,000 entries, about 15 MiB). The rest is left
+/// to `history`.
 const PAGES_MAX: u32 = 100;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,15 +36,15 @@ struct Reread {
     before: Option<Key>,
     lines: Vec<Line>,
     pages: u32,
-    /// Nothing below this is missing.
+    /// Nothing before this key is missing.
     since: Key,
 }
 
-/// The rooms being read again.
+/// The rooms being refetched.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rereads {
     rooms: BTreeMap<RoomId, Reread>,
-    /// What tokens covered that came since the first gap.
+    /// The events covered by tokens received since the first gap.
     held: Vector,
 }
 
@@ -52,7 +53,7 @@ impl Rereads {
         self.rooms.is_empty()
     }
 
-    /// Begins, or begins again: pages read before a second gap may lack what it dropped.
+    /// Starts or restarts a refetch. Pages read before a second gap may lack what it dropped.
     pub(super) fn start(&mut self, room: RoomId, of: Target, since: Key) {
         let since = self.rooms.get(&room).map_or(since, |reread| reread.since.min(since));
         let (stage, before, lines) = (Stage::Due, None, Vec::new());
@@ -72,7 +73,7 @@ impl Rereads {
         self.rooms.iter().filter(|(_, reread)| due(reread)).map(|(room, _)| *room).collect()
     }
 
-    /// The next page of a room, as a server of that minor version is asked for it.
+    /// The request for a room's next page, encoded for a server of version `minor`.
     pub(super) fn ask(&mut self, room: RoomId, request: RequestId, minor: u16) -> Option<History> {
         let reread = self.rooms.get_mut(&room)?;
         reread.stage = Stage::Asked(request);
@@ -104,7 +105,7 @@ impl Rereads {
         true
     }
 
-    /// Ends without success; what it was of, in words.
+    /// Abandons a refetch and returns a description of its conversation.
     pub(super) fn give_up(&mut self, request: RequestId) -> String {
         let reread = self.room_of(request).and_then(|room| self.rooms.remove(&room));
         match reread.map(|reread| reread.of) {
@@ -121,7 +122,8 @@ impl Rereads {
         self.held.join(&vector);
     }
 
-    /// The connection is lost: the next server is told the old cursor and sends what is missing.
+    /// Resets after a lost connection. The next server receives the old cursor and sends what is
+    /// missing.
     pub(super) fn lost(&mut self) {
         *self = Self::default();
     }
@@ -158,15 +160,16 @@ impl Client {
         self.thaw();
     }
 
-    /// The cursor moves again once no room is being read.
+    /// Lets the cursor advance again once no room is being refetched.
     pub(super) fn thaw(&mut self) {
         if self.rereads.is_empty() && !self.rereads.held.is_empty() {
             let held = std::mem::take(&mut self.rereads.held);
             self.base.join(&held);
             self.cursor.join(&held);
             self.rooms.covered();
-            // The token that was held ended the replay. Without this, lines shown from here to the
-            // next token would prove nothing, and the next server would not know that it lacks them.
+            // The held token ended the replay. Without this, entries delivered before the next
+            // token would not advance the cursor, and the next server would not know that it lacks
+            // them.
             if let Phase::Attached(session) = &mut self.phase {
                 session.stream = Stream::Live;
             }

@@ -1,4 +1,4 @@
-//! The rooms a client has open, and what was told of each.
+//! The client's open rooms and what was delivered in each.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,22 +21,22 @@ use super::seen::Seen;
 
 /// [`Event::kind`](crate::types::event::Event::kind) of a direct message.
 pub(super) const KIND_DIRECT: u16 = event::Direct::KIND;
-/// Of a change of name.
+/// The event kind of a name change.
 pub(super) const KIND_NICK: u16 = event::Nick::KIND;
-/// A line is late when it is older than the newest told of its room by more than this.
+/// An entry is late if it is more than this much older than the newest one delivered in its room.
 const LATE_MS: u64 = 1000;
-/// Before a room's opening is covered by a token, lines older than the opening by more than this
-/// are history that nobody asked for. Two seconds: the most that servers' clocks may differ.
+/// Until a token covers a room's opening, entries more than this much older than the opening are
+/// unrequested history. Two seconds is the maximum clock skew between servers.
 const BEFORE_MS: u64 = 2000;
-/// Rooms that are remembered after they were closed.
+/// The maximum number of closed rooms that are remembered.
 const CLOSED_MAX: usize = 256;
-/// People whose direct messages can be read again after a gap.
+/// The maximum number of direct conversations that can be refetched after a gap.
 const DIRECTS_MAX: usize = 1024;
 
-/// What the cursor says about a room.
+/// Whether the cursor applies to a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Cover {
-    /// Nothing yet: the room was opened after the newest token.
+    /// Not yet, because the room was opened after the newest token.
     Opening,
     /// What the cursor does not cover is new.
     Token,
@@ -45,47 +45,49 @@ enum Cover {
 #[derive(Clone, Debug)]
 struct Room {
     name: String,
-    /// By which name the program asked for it.
+    /// The name that the application used to open it.
     asked: String,
     since: Hlc,
     mode: Mode,
     cover: Cover,
-    /// What was covered as it was opened: what came before was told of other rooms only.
+    /// The cursor when the room was opened. Events that it covers were delivered only for other
+    /// rooms.
     opened_with: Vector,
     seen: Seen,
-    /// The newest line told.
+    /// The newest entry delivered.
     newest: Option<Key>,
 }
 
 impl Room {
-    /// Whether a line is older than what this client takes part in.
+    /// Whether an entry predates the opening of the room.
     fn is_before(&self, line: &Line) -> bool {
         self.cover == Cover::Opening
             && line.event.hlc.ms().saturating_add(BEFORE_MS) < self.since.ms()
     }
 }
 
-/// What is left of a room that was closed.
+/// The state kept for a closed room.
 #[derive(Clone, Debug)]
 struct Closed {
-    /// Lines told before may still be on their way to the program, which needs the name for them.
+    /// Entries may still be queued for the application, which needs the name for them.
     name: String,
-    /// These are not told again when the room is open again. If a line never left a server that died, whoever said it
-    /// says it again, and it has another place then.
+    /// Entries that must not be delivered again if the room is reopened. A message that never left
+    /// a dead server is resent by its sender and then has another position.
     seen: Seen,
 }
 
-/// See the module.
+/// The open and recently closed rooms.
 #[derive(Clone, Debug)]
 pub(super) struct Rooms {
     open: BTreeMap<RoomId, Room>,
     closed: BTreeMap<RoomId, Closed>,
-    /// Rooms that were open and are closed because a server does not know them, with their names. Until they are open
-    /// again these names mean them, and no other room that is called so there.
+    /// Rooms that were closed because the server does not know them, with their names. Until they
+    /// are reopened, these names refer to them and not to other rooms that have the same names on
+    /// that server.
     away: BTreeMap<RoomId, String>,
     /// Closed rooms that the user cannot simply join again.
     removed: BTreeMap<RoomId, Rejoin>,
-    /// Direct messages and changes of names, of all people.
+    /// Direct messages and name changes of all users.
     elsewhere: Seen,
     elsewhere_newest: BTreeMap<RoomId, Key>,
     directs: BTreeMap<RoomId, AccountId>,
@@ -110,13 +112,13 @@ impl Rooms {
         self.open.get(&room).map(|room| room.name.as_str())
     }
 
-    /// The name of a room that is open, or was.
+    /// The name of an open or recently closed room.
     pub(super) fn known_name(&self, room: RoomId) -> Option<&str> {
         self.name(room).or_else(|| self.closed.get(&room).map(|closed| closed.name.as_str()))
     }
 
-    /// The room that the program means by what it says, which is its name from then on. It may say the id of a room
-    /// that it knows from before: see [`named`](super::named).
+    /// Resolves the application's reference to a room and reduces `said` to the name. The reference
+    /// may contain the id of a previously known room: see [`named`](super::named).
     pub(super) fn meant(&self, said: &mut String) -> Option<RoomId> {
         let (by_id, name) = id_and_name(said);
         if by_id.is_none() {
@@ -126,7 +128,7 @@ impl Rooms {
         by_id
     }
 
-    /// The open room that is called so, as far as is known here; or one that is away.
+    /// Finds an open or unavailable room by name.
     fn called(&self, name: &str) -> Option<RoomId> {
         if let Some((id, _)) = self.open.iter().find(|(_, room)| room.name == name) {
             return Some(*id); // nearly always
@@ -141,7 +143,7 @@ impl Rooms {
         open.or_else(away)
     }
 
-    /// A server does not know an open room, which is closed for that.
+    /// Records that an open room was closed because the server does not know it.
     pub(super) fn put_away(&mut self, room: RoomId, name: String) {
         if self.away.len() >= CLOSED_MAX {
             self.away.pop_first();
@@ -149,12 +151,12 @@ impl Rooms {
         self.away.insert(room, name);
     }
 
-    /// A room is open again, or will not be.
+    /// Records that a room was reopened or never will be.
     pub(super) fn forget_away(&mut self, room: RoomId) {
         self.away.remove(&room);
     }
 
-    /// The room that the program means by a name, also by the one under which it asked for an open one.
+    /// Resolves a name to a room, also trying the names that the application used to open rooms.
     pub(super) fn id_of(&self, name: &str) -> RoomId {
         let asked = || {
             let folded = fold(name);
@@ -163,7 +165,7 @@ impl Rooms {
         self.called(name).or_else(asked).unwrap_or_else(|| RoomId::public(name))
     }
 
-    /// Notes removals, and new names of rooms: the next server is asked for them by those.
+    /// Records removals and room renames, so that the next attach uses the new names.
     pub(super) fn heard(&mut self, fact: &Fact) {
         if let Some(Removed { room, rejoin }) = Removed::read(fact) {
             if self.removed.len() >= CLOSED_MAX {
@@ -180,14 +182,14 @@ impl Rooms {
         }
     }
 
-    /// What the attach repeats.
+    /// The open rooms, as listed in an attach.
     pub(super) fn opened(&self) -> Vec<Opened> {
         let opened = |room: &Room| Opened { room: room.name.clone(), since: room.since };
         self.open.values().map(opened).collect()
     }
 
-    /// Takes the rooms of a `Welcome`; returns those that are not among them, and how to open them anew. Before these
-    /// come others that are open there, and are to be closed.
+    /// Applies the rooms of a `Welcome`. Returns requests that first close the rooms that the
+    /// server opened unexpectedly, then reopen the missing ones.
     pub(super) fn welcome(&mut self, rooms: &[OpenedRoom]) -> Vec<(RoomId, Ask)> {
         let told: BTreeSet<RoomId> = rooms.iter().map(|room| room.id).collect();
         for opened in rooms {
@@ -206,7 +208,7 @@ impl Rooms {
         others.map(close).chain(missing.map(|(id, room)| (*id, open(room)))).collect()
     }
 
-    /// A token covers everything told before it.
+    /// Records that a token covers everything delivered before it.
     pub(super) fn covered(&mut self) {
         for room in self.open.values_mut() {
             room.cover = Cover::Token;
@@ -222,7 +224,8 @@ impl Rooms {
         true
     }
 
-    /// A room is out of sight once its closing is answered. It was asked for by its name if its id was not known then.
+    /// Drops a room once its close request is answered. The request used the name if the id was
+    /// unknown then.
     pub(super) fn done(&mut self, ask: &Ask, room: Option<RoomId>) {
         if let Ask::Close { room: name, mode: CloseMode::Leave | CloseMode::Keep } = ask {
             self.close(room.unwrap_or_else(|| self.id_of(name)));
@@ -236,13 +239,13 @@ impl Rooms {
         self.directs.insert(room, other);
     }
 
-    /// What to read again after a gap.
+    /// The conversation to refetch after a gap.
     pub(super) fn target(&self, room: RoomId) -> Option<Target> {
         let public = self.open.get(&room).map(|room| Target::Room(room.name.clone()));
         public.or_else(|| self.directs.get(&room).copied().map(Target::Account))
     }
 
-    /// Whether the client has that line, or need not have it.
+    /// Whether the client has the entry or does not need it.
     pub(super) fn has(&self, line: &Line, cursor: &Vector) -> bool {
         let covered = cursor.covers(line.key().event());
         match self.open.get(&line.event.room) {
@@ -252,14 +255,14 @@ impl Rooms {
         }
     }
 
-    /// Whether a line was told, or was history when its room was opened, by what a cursor covers:
-    /// also when its identity is forgotten.
+    /// Whether `cursor` shows that an entry was delivered or predates the room's opening. Works
+    /// after its id has been forgotten.
     pub(super) fn was_told(&self, room: RoomId, event: EventId, cursor: &Vector) -> bool {
         let before = self.open.get(&room).is_some_and(|room| room.opened_with.covers(event));
         cursor.covers(event) && !before
     }
 
-    /// Remembers a line; the event to tell, if it is news.
+    /// Records an entry and returns the event to deliver, if it is new.
     pub(super) fn show(
         &mut self,
         line: Line,
@@ -277,14 +280,14 @@ impl Rooms {
             None if matches!(line.event.kind, KIND_DIRECT | KIND_NICK) => {
                 return self.show_elsewhere(line, horizon_ms, cursor);
             }
-            // Of a room just closed: still on its way then.
+            // The entry was in flight when its room was closed.
             None => return None,
         };
         if !seen.insert(&line, self.remembered, cursor) {
             return None;
         }
-        // A clock far ahead would make everybody else's lines late, and so would one that was taken
-        // for right until it was mended.
+        // A clock that is far ahead would make all other entries late, as would one that was
+        // trusted until it was corrected.
         newest.take_if(|newest| newest.hlc.ms() > horizon_ms);
         let late = is_late(*newest, key);
         if key.hlc.ms() <= horizon_ms && newest.is_none_or(|newest| newest < key) {
@@ -356,9 +359,10 @@ impl Client {
         let room = self.asks.room_of(opened.request);
         let is_open = room.is_some_and(|room| self.rooms.name(room).is_some());
         let taken = self.asks.taken(opened.request);
-        // The client's own try is for a room that its program has open.
+        // The client reopens only rooms that the application has open.
         let Some((ticket, wish)) = taken.filter(|(ticket, _)| ticket.is_some() || is_open) else {
-            // Given up meanwhile: the room is open there, so it is closed again, unless somebody asked once more.
+            // The request was abandoned. Close the room on the server again, unless another request
+            // opens it.
             if self.asks.opens(opened.room.id, |name| self.rooms.id_of(name)) {
                 return;
             }
@@ -369,7 +373,7 @@ impl Client {
         let (mode, asked) = match wish {
             Wish::Ask(Ask::Open { mode, room, .. })
             | Wish::Change(Ask::Open { mode, room, .. }, _) => (mode, room),
-            // Of an invitation, say.
+            // For example, an invitation.
             Wish::Feature { .. } => (Mode::Join, String::new()),
             _ => (Mode::Watch, String::new()),
         };
@@ -441,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn direct_messages_are_told_once_and_late_by_the_newest_of_their_conversation() {
+    fn direct_messages_are_deduplicated_and_late_per_conversation() {
         let mut rooms = Rooms::new(100);
         let direct = |seq, at| line(seq, at, ROOM, KIND_DIRECT);
         assert_eq!(told(&mut rooms, direct(1, 5000)), Some("direct"));
@@ -451,7 +455,7 @@ mod tests {
         assert_eq!(told(&mut rooms, direct(4, 9000)), Some("direct"));
         assert_eq!(told(&mut rooms, direct(5, 5000)), Some("late direct"));
         assert_eq!(told(&mut rooms, line(6, 0, RoomId::new(2), KIND_DIRECT)), Some("direct"));
-        // A stamp beyond what clocks may differ by makes nothing late.
+        // A timestamp beyond the maximum clock skew makes nothing late.
         assert_eq!(told_within(&mut rooms, direct(7, 20_000), MS + 19_999), Some("direct"));
         assert_eq!(told(&mut rooms, direct(8, 10_000)), Some("direct"));
         assert_eq!(told_within(&mut rooms, direct(9, 20_000), MS + 20_000), Some("direct"));
@@ -461,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_late_by_the_newest_told_in_its_room() {
+    fn lateness_is_relative_to_newest_entry_in_room() {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 0);
         assert_eq!(told(&mut rooms, line(1, 1000, ROOM, 2)), Some("line"));
@@ -471,7 +475,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_was_ahead_makes_nothing_late_once_it_is_mended() {
+    fn corrected_clock_makes_nothing_late() {
         for (room, kind) in [(ROOM, 2), (RoomId::new(2), KIND_DIRECT)] {
             let mut rooms = Rooms::new(100);
             open(&mut rooms, ROOM, 0);
@@ -501,7 +505,7 @@ mod tests {
         assert_eq!(rooms.target(RoomId::new(1)), None);
         let last = RoomId::new(DIRECTS_MAX as u128 + 5);
         assert_eq!(rooms.target(last), Some(Target::Account(AccountId::new(last.bits()))));
-        // One that is known takes nobody's place.
+        // A known conversation evicts nothing.
         rooms.note_direct(last, AccountId::new(7));
         assert_eq!(rooms.directs.len(), DIRECTS_MAX);
         assert_eq!(rooms.target(last), Some(Target::Account(AccountId::new(7))));
@@ -515,7 +519,7 @@ mod tests {
         let has = |rooms: &Rooms, seq, at| rooms.has(&line(seq, at, ROOM, 2), &covered);
         assert_eq!(told(&mut rooms, line(1, 7999, ROOM, 2)), None);
         assert_eq!(told(&mut rooms, line(2, 8000, ROOM, 2)), Some("line"), "clocks may differ");
-        // Before the first token only that counts, after it only the cursor.
+        // Before the first token only the opening time counts. After it, only the cursor does.
         assert_eq!((has(&rooms, 3, 9000), has(&rooms, 9, 7000)), (false, true));
         rooms.covered();
         assert_eq!((has(&rooms, 3, 9000), has(&rooms, 9, 7000)), (true, false));
@@ -523,14 +527,14 @@ mod tests {
     }
 
     #[test]
-    fn what_was_told_of_a_room_is_not_told_again_when_it_was_closed_meanwhile() {
+    fn reopened_room_does_not_redeliver() {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 1);
         let first = line(3, 5, ROOM, 2);
         assert_eq!(told(&mut rooms, first.clone()), Some("line"));
         assert!(rooms.close(ROOM));
         open(&mut rooms, ROOM, 8);
-        // Its server died with it, and it was said again to another one.
+        // Its server died, and it was resent to another.
         let event = Event { seq: 7, hlc: Hlc::at_ms(MS + 9), ..(*first.event).clone() };
         let again = Line { origin: Origin::new(2), event: Arc::new(event) };
         assert_eq!(told(&mut rooms, again), None);
@@ -539,7 +543,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_that_a_server_does_not_have_open_are_opened_anew() {
+    fn rooms_missing_from_welcome_are_reopened() {
         let mut rooms = Rooms::new(100);
         open(&mut rooms, ROOM, 1);
         open(&mut rooms, RoomId::new(2), 2);
@@ -557,7 +561,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_is_meant_by_its_name_of_now_and_by_the_one_under_which_it_was_asked_for() {
+    fn room_resolves_by_current_and_requested_name() {
         use crate::chat::features::doors::Door;
         use crate::chat::features::mine::Conversation;
         let mut rooms = Rooms::new(100);
@@ -594,7 +598,7 @@ mod tests {
     }
 
     #[test]
-    fn the_name_of_a_room_that_is_away_means_it_until_it_is_open_again() {
+    fn unavailable_room_keeps_its_name_until_reopened() {
         let mut rooms = Rooms::new(100);
         for n in 0..=CLOSED_MAX as u128 {
             rooms.put_away(RoomId::new(n), format!("room {n}"));

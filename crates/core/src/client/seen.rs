@@ -1,4 +1,4 @@
-//! Which lines were told already.
+//! Deduplicates delivered timeline entries.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -6,14 +6,14 @@ use crate::types::id::{AccountId, EventId, Log, Mid};
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// The most lines remembered, even if the cursor does not cover them. Beyond that, a line that comes again is told
-/// again. 65,536: a server replays 10,000 before it asks to read again.
+/// The maximum number of entries remembered, even if the cursor does not cover them. Beyond that,
+/// duplicates are delivered. A server replays at most 10,000 entries before it asks for a refetch.
 const SEEN_MAX: usize = 65_536;
 
-/// What makes a message the same message wherever it stands.
+/// Identifies a message independently of its position.
 type Said = (Mid, AccountId);
 
-/// The lines told of one room: a message by its identity, any other line by its place in its log.
+/// The entries delivered in one room. Messages are tracked by identity, other entries by event id.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Seen {
     /// Newest last.
@@ -23,8 +23,8 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    /// Remembers a line; tells whether it is new. Forgets the oldest beyond `remembered` that the
-    /// cursor covers, since no server sends those again.
+    /// Records an entry and returns whether it is new. Entries beyond `remembered` are evicted if
+    /// the cursor covers them, since no server sends those again.
     pub(super) fn insert(&mut self, line: &Line, remembered: usize, cursor: &Vector) -> bool {
         let event = line.event.id(Log::of(line.origin));
         let said = line.identity().map(|identity| (identity.mid, identity.account));

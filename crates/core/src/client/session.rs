@@ -1,4 +1,4 @@
-//! The session with one server: whether it lives, and what its items mean.
+//! The session with one server: liveness checks and item handling.
 
 use std::time::Duration;
 
@@ -14,24 +14,25 @@ use super::io::{ClientEvent, Conn, LostWhy, MessageState, Output};
 use super::outbox::Settled;
 use super::{Client, Phase};
 
-/// A server whose process lives, and answers nothing, is left after this. Under full load answers come
-/// many seconds late, and whoever moves makes more work for the others; a server that is stuck is ended
-/// by its watchdog by then.
+/// How long to wait for a server whose process is alive but does not respond. Under full load
+/// responses take many seconds, and failing over adds load to the other servers. By this time the
+/// watchdog has ended a stuck server.
 const STUCK: Duration = Duration::from_secs(30);
-/// A turn that is less late than this is as punctual as timers are.
+/// Delays up to this are normal timer jitter.
 const PUNCTUAL: Duration = Duration::from_millis(20);
-/// What comes passes two more tasks before it is here, each as late as this one.
+/// Input passes through two more tasks before it arrives here, each as late as this one.
 const TASKS: u32 = 3;
-/// No server is given more time than this for being judged by a slow machine. With the two seconds of
-/// silence that is when QUIC gives a connection up.
+/// The maximum grace that a server gets because this host is slow. Together with the two seconds of
+/// silence, this equals QUIC's idle timeout.
 const EXCUSED_MAX: Duration = Duration::from_secs(8);
 
-/// What came since the attach.
+/// Which part of the item stream the session is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stream {
-    /// Perhaps still what was missed, room by room: one line does not prove those before it.
+    /// Missed entries may still be replayed room by room, so one entry does not imply those before
+    /// it.
     Replay,
-    /// A token has come: whatever comes now is in the order of its log.
+    /// A token has arrived. From now on entries arrive in log order.
     Live,
 }
 
@@ -44,21 +45,21 @@ pub(super) struct Session {
     /// The server's minor version of the protocol.
     pub(super) minor: u16,
     pub(super) since: Time,
-    /// When the last item came.
+    /// When the last item arrived.
     heard_at: Time,
     /// When its process last acknowledged a packet.
     lived_at: Time,
-    /// How much later than it seems the server falls silent, since this side was late itself.
+    /// Extra time before the server counts as silent, because this side was late itself.
     excused: Duration,
     pub(super) stream: Stream,
     pub(super) detach: Option<(RequestId, Time)>,
-    /// The last ping and when it left.
+    /// The last ping and when it was sent.
     pinged: Option<(RequestId, Time)>,
     pinged_at: Time,
-    /// Until when the ping after a hint must be answered.
+    /// The deadline of the ping sent after a hint.
     probe_until: Option<Time>,
     pub(super) rtt: Duration,
-    /// Whether its user knows that something stored elsewhere was refused here.
+    /// Whether the user was warned that a message stored elsewhere was rejected here.
     pub(super) warned: bool,
 }
 
@@ -83,18 +84,19 @@ impl Session {
         }
     }
 
-    /// An item came.
+    /// Records that an item arrived.
     pub(super) fn hear(&mut self, now: Time) {
         (self.heard_at, self.excused) = (now, Duration::ZERO);
     }
 
-    /// The server's process acknowledged a packet: it lives, its answers may be late.
+    /// Records that the server's process acknowledged a packet. It is alive, although its responses
+    /// may be slow.
     pub(super) fn lives(&mut self, now: Time) {
         self.lived_at = now;
     }
 
-    /// This turn is later than it was to be. What came meanwhile may not be here yet, so that as much
-    /// of the silence is not the server's.
+    /// Extends the silence deadline if this call is late, because items received meanwhile may not
+    /// have been handled yet.
     pub(super) fn excuse(&mut self, now: Time, timing: &Timing, ran_at: Time) {
         let late = now.since(self.next_deadline(timing).max(ran_at));
         if late > PUNCTUAL {
@@ -102,7 +104,7 @@ impl Session {
         }
     }
 
-    /// When the server is to be left, if nothing comes until then.
+    /// When to leave the server if nothing arrives.
     fn silent_at(&self, timing: &Timing) -> Time {
         let silent = self.heard_at.max(self.lived_at) + timing.silence;
         silent.min(self.heard_at + STUCK.max(timing.silence)) + self.excused
@@ -148,9 +150,9 @@ impl Client {
         self.send(conn, Request::Ping(Plain { request }));
     }
 
-    /// Nothing listens at the server's port, says the kernel. Anybody can send that packet, so an
-    /// attached server gets a ping and a short time to answer, and so does one that looks at an
-    /// attach; a handshake gets a short time to complete.
+    /// Handles the kernel's hint that nothing listens at the server's port. Anyone can forge that
+    /// packet, so an attached or attaching server gets a ping with a short timeout, and a handshake
+    /// gets a short time to complete.
     pub(super) fn on_hint(&mut self, now: Time, conn: Conn) {
         match &mut self.phase {
             Phase::Attached(session) if session.conn == conn && session.probe_until.is_none() => {
@@ -181,7 +183,7 @@ impl Client {
 
     pub(super) fn on_session_item(&mut self, now: Time, item: Item) {
         match item {
-            // A second answer to one attach: a server's mistake that harms nothing.
+            // A second response to one attach is a harmless server bug.
             Item::Welcome(_) => {}
             Item::Refused(refused) => self.on_refused(now, refused),
             Item::Done(done) => self.on_done(done),
@@ -234,13 +236,13 @@ impl Client {
                     self.outputs.push_back(Output::Tell(fact));
                 }
             },
-            // Asked without an account only.
+            // Only requested without an account.
             Item::Verified(_) => {}
         }
         self.pump(now);
     }
 
-    /// Tells the program of a message's new state.
+    /// Reports a message's new state to the application.
     fn tell(&mut self, now: Time, settled: Option<Settled>) {
         let Phase::Attached(session) = &self.phase else { return };
         let Some(settled) = settled else { return };
@@ -263,7 +265,7 @@ impl Client {
         }
     }
 
-    /// Answers that are long come in parts.
+    /// Collects the parts of a long response.
     fn answer_part(&mut self, request: RequestId, more: bool, part: Answer) {
         if more {
             self.asks.part(request, part);
@@ -298,7 +300,7 @@ impl Client {
     fn on_pong(&mut self, now: Time, pong: Pong) {
         let Phase::Attached(session) = &mut self.phase else { return };
         let Some((request, at)) = session.pinged else { return };
-        // Pings are answered in order: the answer to an older one proves nothing about a probe.
+        // Pings are answered in order, so the response to an older one says nothing about a probe.
         if pong.request < request {
             return;
         }
@@ -325,8 +327,8 @@ impl Client {
     pub(super) fn on_room_closed(&mut self, closed: RoomClosed) {
         self.rereads.drop_room(closed.room);
         self.thaw();
-        // The program may have asked for this at a server that died before it answered. Then its request is answered,
-        // and nothing else is told.
+        // The application may have requested this at a server that died before answering. Then only
+        // the request is answered and no event is emitted.
         let id_of = |name: &str| self.rooms.id_of(name);
         let asked = closed.why == ClosedWhy::Left && self.asks.closes(closed.room, id_of);
         if self.rooms.close(closed.room) && !asked {

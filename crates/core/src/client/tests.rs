@@ -1,4 +1,5 @@
-//! One client against hand-made items; `model` plays whole clusters. What they share is here.
+//! Shared helpers for tests that feed hand-made items to one client. `model` simulates whole
+//! clusters.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -122,7 +123,7 @@ fn attached() -> (Client, Conn) {
     attached_with(config())
 }
 
-/// The same with a configuration of its own.
+/// Like `attached`, with a custom configuration.
 fn attached_with(config: Config) -> (Client, Conn) {
     let mut client = Client::new(config, 1);
     client.handle_timeout(at(0));
@@ -133,7 +134,7 @@ fn attached_with(config: Config) -> (Client, Conn) {
     (client, conn)
 }
 
-/// The client's server is gone and the next one answers, at 100 ms.
+/// Fails over to the next server at 100 ms.
 fn fail_over(client: &mut Client, conn: Conn, welcome: Welcome) -> Conn {
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, addr) = dialed(client);
@@ -190,7 +191,7 @@ fn lobby() -> OpenedRoom {
     }
 }
 
-/// Opens the lobby and answers with these lines.
+/// Opens the lobby and responds with these entries.
 fn open_lobby(client: &mut Client, conn: Conn, lines: Vec<Line>) {
     let open = Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
     ask(client, 2, 99, open);
@@ -215,7 +216,7 @@ fn refuse(request: RequestId, code: Code) -> Item {
     Item::Refused(Refused { request, code, reason: "because".into(), retry_ms: 0 })
 }
 
-/// A client that asks one server alone.
+/// A client restricted to one server.
 fn only() -> (Client, Conn) {
     attached_with(Config { roam: Roam::Only("s1:1".into()), ..config() })
 }

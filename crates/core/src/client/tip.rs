@@ -1,4 +1,4 @@
-//! The newest moment this client knows: the servers' clock, and the ids made from it.
+//! The client's estimate of the servers' clock, and the message ids generated from it.
 
 use std::time::Duration;
 
@@ -6,13 +6,13 @@ use crate::types::id::Mid;
 use crate::types::rng::Rng;
 use crate::types::time::Time;
 
-/// Clocks of servers may differ by this: a line further ahead moves nothing.
+/// The maximum clock skew between servers. An entry further in the future advances nothing.
 pub(super) const SKEW_MAX_MS: u64 = 2000;
 
-/// The newest moment this client knows: the servers' clock, and the last id made from it.
+/// The estimated server time and the last id generated from it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Tip {
-    /// A server's unix milliseconds and when they were true.
+    /// A server's time in Unix milliseconds, and when it was read.
     clock: Option<(u64, Time)>,
     last_mid: Mid,
 }
@@ -23,18 +23,18 @@ impl Tip {
         self.clock = Some((clock_ms.saturating_add(ahead), now));
     }
 
-    /// The servers' clock now: steady time since it was learnt, so that this machine's own clock
-    /// may be wrong or jump.
+    /// The servers' current time. It is extrapolated with the monotonic clock, so this host's wall
+    /// clock may be wrong or jump.
     pub(super) fn clock_ms(&self, now: Time) -> u64 {
         let Some((ms, at)) = self.clock else { return 0 };
         ms.saturating_add(u64::try_from(now.since(at).as_millis()).unwrap_or(0))
     }
 
-    /// An id above every one used before, as long as the servers' clocks agree.
+    /// An id greater than all earlier ones, provided that the servers' clocks agree.
     pub(super) fn next_mid(&self, now: Time, rng: &mut Rng) -> Mid {
         let mid = Mid::at(self.clock_ms(now), rng.bits128());
-        // An id made by a clock that turned out to be far ahead is not followed. Half of what
-        // servers allow: theirs may have stood still since it was learnt.
+        // Don't follow an id generated from a clock that was far ahead. The limit is half of what
+        // servers allow, because their clock may have stalled since it was read.
         let mad = self.last_mid.unix_ms() > mid.unix_ms().saturating_add(SKEW_MAX_MS / 2);
         if mid > self.last_mid || mad {
             return mid;

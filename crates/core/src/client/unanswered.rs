@@ -1,11 +1,12 @@
-//! What a program asked and nobody has answered, across fail-overs.
+//! Pending requests, tracked across failovers.
 //!
-//! An ask without an answer is repeated at the next server until its deadline. That does no harm: reads read
-//! again, and every change has a name, the same each time, by which a server knows that it was made. Servers of the
-//! first release do not know names: there a repeated topic is set once more, whatever was set since. On some later
-//! ones joining and leaving a room have none.
+//! An unanswered request is repeated at the next server until its deadline. This is safe: reads are
+//! idempotent, and every change carries an id by which a server recognizes that it was applied.
+//! Servers of the first release do not support these ids, so there a repeated topic change
+//! overwrites later ones. Some later releases lack ids for joining and leaving.
 //!
-//! Asks go before messages, but for one: whoever leaves a room has said there first what he said before.
+//! Requests are sent before messages, except that leaving a room waits for the messages submitted
+//! to it earlier.
 
 use std::collections::BTreeMap;
 
@@ -16,12 +17,12 @@ use crate::types::id::{RequestId, RoomId};
 use crate::types::time::Time;
 use crate::wire::session::{CloseMode, Code, FEATURES_SINCE, Request};
 
-/// The most asks that may wait for an answer. More are refused as busy.
+/// The maximum number of pending requests. Further requests are rejected as busy.
 const ASKS_MAX: usize = 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Stage {
-    /// Messages that were said before it go first.
+    /// Waiting for earlier messages to be sent.
     Behind,
     Unsent,
     Asked,
@@ -30,27 +31,27 @@ enum Stage {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Open {
-    /// `None` for the client's own asks.
+    /// `None` for the client's internal requests.
     ticket: Option<Ticket>,
     wish: Wish,
-    /// The room that it is about, if that was open under the name in the wish.
+    /// The room that the request refers to, if it was open under the name in the request.
     room: Option<RoomId>,
-    /// The client's own asks have none: a room that is open for its program must be open at its server, too, however
-    /// long that takes.
+    /// Internal requests have no deadline: a room that is open for the application must be opened
+    /// on the server, however long that takes.
     deadline: Option<Time>,
     stage: Stage,
-    /// The last message that goes before it to its room, by the order in which they were said.
+    /// The number of the last message to its room that must be sent first.
     behind: Option<u64>,
-    /// Whether a server was ever asked.
+    /// Whether it was ever sent.
     was_sent: bool,
-    /// Whether a server may have done it without saying so.
+    /// Whether a server may have applied it without responding.
     doubtful: bool,
-    /// What came so far of an answer in parts.
+    /// The parts of the response received so far.
     parts: Option<Answer>,
 }
 
 impl Open {
-    /// Nothing was asked of this server yet.
+    /// The stage of a request that was not sent to this server yet.
     const fn first_stage(&self) -> Stage {
         if self.behind.is_some() { Stage::Behind } else { Stage::Unsent }
     }
@@ -60,16 +61,16 @@ impl Open {
     }
 }
 
-/// Asks without an answer, oldest first.
+/// The pending requests, oldest first.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Asks {
     open: BTreeMap<RequestId, Open>,
-    /// How many are not [`Stage::Asked`]: most of the time none, and then nothing is searched.
+    /// How many are not [`RequestStage::InFlight`]. Usually none, which avoids a scan.
     waiting: usize,
 }
 
 impl Asks {
-    /// Something is asked; about that room, if it is known.
+    /// Queues a request, bound to a room if that is known.
     pub(super) fn submit(
         &mut self,
         request: RequestId,
@@ -85,7 +86,7 @@ impl Asks {
         Ok(())
     }
 
-    /// An ask of the client's own, whose answer is told to nobody.
+    /// Queues an internal request, whose response is not reported.
     pub(super) fn again(&mut self, request: RequestId, (ask, room): (Ask, RoomId)) {
         self.insert(request, None, (Wish::Ask(ask), Some(room)), None);
     }
@@ -104,16 +105,16 @@ impl Asks {
         self.open.insert(request, asked);
     }
 
-    /// A server has told the time. A change that no server was asked for yet is asked for now. By a name of an earlier
-    /// time it would pass for a repetition, and those undo nothing that others did since. By one that says no time no
-    /// disk would find it.
+    /// Sets the timestamp of changes that were never sent, once a server has reported the time.
+    /// With an earlier timestamp a change would look like a retry, which does not override later
+    /// changes by others. Without one, it could not be looked up on disk.
     pub(super) fn say_when(&mut self, clock_ms: u64) {
         let unsent = self.open.values_mut().filter(|asked| !asked.was_sent);
         unsent.for_each(|asked| asked.wish.say_when(clock_ms));
     }
 
-    /// If that leaves a room, what was said there up to this message goes first. Whoever joins it again meanwhile
-    /// joins after he left.
+    /// If the request leaves a room, makes it wait for that room's messages up to number `said`. A
+    /// rejoin made meanwhile is ordered after the leave.
     pub(super) fn put_behind(&mut self, request: RequestId, said: u64) {
         let behind = self.open.get(&request).and_then(|asked| match asked.wish.ask()? {
             Ask::Close { mode: CloseMode::Leave, .. } => Some(said),
@@ -126,7 +127,7 @@ impl Asks {
         }
     }
 
-    /// What goes before the leaving of a room that is under way.
+    /// The last message that a pending leave of `room` waits for.
     fn left_behind(&self, room: Meant<'_>) -> Option<u64> {
         self.open.values().rev().find_map(|asked| match asked.wish.ask()? {
             Ask::Close { room: left, .. } if asked.meant(left).is(room) => asked.behind,
@@ -134,7 +135,7 @@ impl Asks {
         })
     }
 
-    /// Lets those go that wait for messages, once a server has taken what was said in that room up to that message.
+    /// Releases the requests whose preceding messages the server has accepted.
     pub(super) fn let_go(&mut self, is_said: impl Fn(Meant<'_>, u64) -> bool) {
         if self.waiting == 0 {
             return;
@@ -149,8 +150,8 @@ impl Asks {
         }
     }
 
-    /// Takes out what a server of that version does not know, if it is to be asked: whose it was, and
-    /// whether an earlier server may have done it.
+    /// Removes the unsent requests that a server of version `minor` does not support. Returns each
+    /// ticket and whether an earlier server may have applied the request.
     pub(super) fn unknown_to(&mut self, minor: u16) -> Vec<(Ticket, bool)> {
         if minor >= FEATURES_SINCE || self.waiting == 0 {
             return Vec::new();
@@ -166,7 +167,7 @@ impl Asks {
         taken.filter_map(|asked| Some((asked.ticket?, asked.doubtful))).collect()
     }
 
-    /// What may be sent now to a server of that minor version, oldest first.
+    /// The requests that can be sent now to a server of version `minor`, oldest first.
     pub(super) fn due(&mut self, now: Time, minor: u16) -> Vec<Request> {
         let mut due = Vec::new();
         if self.waiting == 0 {
@@ -188,7 +189,7 @@ impl Asks {
         due
     }
 
-    /// Whether nothing waits for an answer.
+    /// Whether no request is pending.
     pub(super) fn is_empty(&self) -> bool {
         self.open.is_empty()
     }
@@ -208,7 +209,7 @@ impl Asks {
         self.open.values().filter_map(later).min()
     }
 
-    /// A part of an answer; more follow.
+    /// Stores a non-final part of a response.
     pub(super) fn part(&mut self, request: RequestId, part: Answer) {
         if let Some(asked) = self.open.get_mut(&request) {
             match &mut asked.parts {
@@ -218,7 +219,7 @@ impl Asks {
         }
     }
 
-    /// The last part with those before it.
+    /// Combines the final part with the earlier ones.
     pub(super) fn whole(&mut self, request: RequestId, last: Answer) -> Answer {
         match self.open.get_mut(&request).and_then(|asked| asked.parts.take()) {
             Some(mut whole) => {
@@ -229,23 +230,23 @@ impl Asks {
         }
     }
 
-    /// Whether an earlier server may have done it without saying so.
+    /// Whether an earlier server may have applied the request without responding.
     pub(super) fn is_doubtful(&self, request: RequestId) -> bool {
         self.open.get(&request).is_some_and(|asked| asked.doubtful)
     }
 
-    /// The room that an ask is about, if it was open then.
+    /// The room that a request refers to, if it was open at the time.
     pub(super) fn room_of(&self, request: RequestId) -> Option<RoomId> {
         self.open.get(&request)?.room
     }
 
-    /// Takes out an ask that was answered: whose it was, and what.
+    /// Removes an answered request and returns it with its ticket.
     pub(super) fn answered(&mut self, request: RequestId) -> Option<(Ticket, Wish)> {
         let asked = self.remove(request)?;
         Some((asked.ticket?, asked.wish))
     }
 
-    /// Whether a room is to be closed anyway.
+    /// Whether a pending request closes the room.
     pub(super) fn closes(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let closes = |asked: &Open| match asked.wish.ask() {
             Some(Ask::Close { room: name, .. }) => {
@@ -256,7 +257,7 @@ impl Asks {
         self.open.values().any(closes)
     }
 
-    /// Whether a room is to be opened anyway.
+    /// Whether a pending request opens the room.
     pub(super) fn opens(&self, room: RoomId, id_of: impl Fn(&str) -> RoomId) -> bool {
         let opens = |asked: &Open| match asked.wish.ask() {
             Some(Ask::Open { room: name, .. }) => asked.room.unwrap_or_else(|| id_of(name)) == room,
@@ -265,7 +266,7 @@ impl Asks {
         self.open.values().any(opens)
     }
 
-    /// As [`Self::answered`], also for the client's own.
+    /// Like [`Self::answered`], but includes internal requests.
     pub(super) fn taken(&mut self, request: RequestId) -> Option<(Option<Ticket>, Wish)> {
         self.remove(request).map(|asked| (asked.ticket, asked.wish))
     }
@@ -287,8 +288,8 @@ impl Asks {
         }
     }
 
-    /// The connection is lost: everything goes again, but for the client's own. The next server says which rooms are
-    /// open there.
+    /// Requeues all requests after a lost connection. Internal ones are dropped, because the next
+    /// server reports which rooms it has open.
     pub(super) fn lost(&mut self) {
         self.open.retain(|_, asked| asked.ticket.is_some());
         for asked in self.open.values_mut() {
@@ -299,7 +300,7 @@ impl Asks {
         self.waiting = self.open.len();
     }
 
-    /// Takes out what nobody answered in time.
+    /// Removes the requests that have timed out.
     pub(super) fn expire(&mut self, now: Time) -> Vec<Ticket> {
         let late: Vec<_> = self
             .open
@@ -310,7 +311,7 @@ impl Asks {
         late.into_iter().filter_map(|request| self.remove(request)?.ticket).collect()
     }
 
-    /// Whose asks are open, and whether a server may have done them.
+    /// Removes all requests. Returns each ticket and whether a server may have applied the request.
     pub(super) fn drain(&mut self) -> Vec<(Ticket, bool)> {
         self.lost();
         self.waiting = 0;
@@ -349,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ask_goes_once_and_again_after_the_time_that_a_busy_server_says() {
+    fn request_is_sent_once_and_retried_when_busy() {
         let mut asks = asks(3);
         assert_eq!(asks.waiting, 3);
         assert_eq!(ids(&asks.due(at(0), 0)), [1, 2, 3]);
@@ -369,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ask_without_an_answer_ends_at_its_deadline() {
+    fn unanswered_request_times_out() {
         let mut asks = asks(2);
         asks.again(RequestId(3), (Ask::Rooms, RoomId::new(1)));
         assert_eq!(asks.deadline(), Some(at(1000)), "the client's own has none");
@@ -380,14 +381,14 @@ mod tests {
     }
 
     #[test]
-    fn asks_are_bounded() {
+    fn pending_requests_are_bounded() {
         let mut asks = asks(ASKS_MAX as u64);
         let more = asks.submit(RequestId(0), Ticket(0), (Wish::Ask(Ask::Rooms), None), at(0));
         assert!(matches!(more, Err(Failure::Refused(Code::Busy, _))));
     }
 
     #[test]
-    fn an_older_server_is_asked_for_no_feature_and_says_nothing_of_what_another_did() {
+    fn feature_requests_fail_at_older_server() {
         let mut asks = asks(1);
         for (n, effect) in [(2_u64, Effect::Changes), (3, Effect::Reads)] {
             let wish = Wish::Feature { number: 1, mid: Mid::new(n.into()), what: vec![], effect };
@@ -404,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_keeps_its_name_and_goes_without_it_to_an_older_server() {
+    fn change_keeps_its_id_and_omits_it_for_older_server() {
         let (room, text, mid) = ("lobby".to_owned(), Some("tea".to_owned()), Mid::new(5));
         let wish = Wish::Change(Ask::Topic { room: room.clone(), text: text.clone() }, mid);
         let mut asks = Asks::default();
@@ -421,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn joining_and_leaving_a_room_have_names_for_servers_that_take_them() {
+    fn join_and_leave_carry_ids_where_supported() {
         let (request, room, mid) = (RequestId(1), || "lobby".to_owned(), Mid::new(5));
         let joins = Ask::Open { room: room(), last: 0, mode: Mode::Join };
         let leaves = Ask::Close { room: room(), mode: CloseMode::Leave };

@@ -1,5 +1,5 @@
-//! A disk in memory: rows as they were written. What is written and how questions are answered is up to
-//! [`plan`] and [`answer`], as in the database.
+//! An in-memory disk that stores rows as written. As in the database, [`plan`] decides what is
+//! written and [`answer`] answers queries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -17,7 +17,7 @@ use crate::types::standing::Standing;
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
-/// What is on a disk. Tests look at its rows, and damage them.
+/// The contents of a disk. Tests inspect and corrupt its rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Disk {
     /// The events of each log, from the first.
@@ -26,17 +26,17 @@ pub struct Disk {
     pub places: BTreeMap<RoomId, BTreeSet<Key>>,
     /// All keys of each message, the smallest first.
     pub keys: BTreeMap<Identity, Vec<Key>>,
-    /// Merged values.
+    /// The merged register values.
     pub registers: BTreeMap<RegisterKey, Register>,
-    /// Register writes that lost.
+    /// Superseded register writes.
     pub lost: BTreeMap<Key, RegisterKey>,
-    /// Of each room.
+    /// Each room's checksum.
     pub sums: BTreeMap<RoomId, Sum>,
-    /// What other servers said they hold.
+    /// What other servers have announced to hold.
     pub disks: BTreeMap<(ServerId, Log), u64>,
-    /// Who holds each slot.
+    /// The holder of each server name.
     pub slots: BTreeMap<Slot, SlotHolder>,
-    /// How much it can be trusted.
+    /// The disk's health.
     pub standing: Standing,
     /// The cluster time at the last write.
     pub time: Option<SavedTime>,
@@ -134,7 +134,7 @@ impl Disk {
         rows
     }
 
-    /// What a start finds.
+    /// The state that a server loads at startup.
     pub fn load(&self) -> Loaded {
         let logs = self.logs.iter().filter_map(|(log, entries)| {
             let last = entries.last()?;
@@ -161,7 +161,7 @@ impl Disk {
         self.logs.get(&log).map_or(0, |entries| entries.len() as u64)
     }
 
-    /// How many of each log.
+    /// The number of events in each log.
     pub fn within(&self) -> Arc<Vector> {
         Arc::new(self.logs.keys().map(|log| (*log, self.upto(*log))).collect())
     }
@@ -245,11 +245,11 @@ impl View for Disk {
     }
 }
 
-/// A disk whose events pass through something on their way: it counts, damages or refuses them.
+/// A disk whose event reads pass through a function that counts, corrupts or fails them.
 pub struct Through<'a, F> {
-    /// What is on the disk.
+    /// The underlying disk.
     pub disk: &'a Disk,
-    /// Sees what each look at a log finds, and gives what is read of it.
+    /// Maps the result of each read of a log.
     pub events: F,
 }
 

@@ -1,4 +1,4 @@
-//! What tests and simulations need again and again. No released program has any of it.
+//! Shared helpers for tests and simulations. No released program includes them.
 
 mod disk;
 mod server;
@@ -26,17 +26,17 @@ pub use disk::{Disk, Through};
 pub use server::{Fsync, Server};
 pub use servers::{Servers, Told};
 
-/// When it all begins, in unix milliseconds.
+/// The initial wall-clock time, in Unix milliseconds.
 pub const WALL_MS: u64 = 1_700_000_000_000;
 const BEGINNING: Now = Now { time: Time::from_micros(1_000_000), wall_ms: WALL_MS };
 
-/// So much later.
+/// Advances `now` by `time`.
 pub(crate) fn later(now: Now, time: Duration) -> Now {
     let wall_ms = now.wall_ms.saturating_add(time.as_millis() as u64);
     Now { time: now.time + time, wall_ms }
 }
 
-/// Where server `n` stands in the configuration: `s1`, `s2` and so on.
+/// The name of server `n`: `s1`, `s2` and so on.
 pub fn slot(n: u8) -> Slot {
     let Ok(slot) = Slot::new(format!("s{n}")) else { unreachable!("s{n} is a name") };
     slot
@@ -46,7 +46,7 @@ fn addr(n: u8) -> String {
     format!("s{n}:1")
 }
 
-/// Server `n` of so many, in its first run. All else is as servers run by default.
+/// The default configuration for the first run of server `n` in a cluster of `servers`.
 pub fn config(n: u8, servers: u8) -> Config {
     let Peer { slot: name, generation, server, origin, .. } = peer(n);
     Config {
@@ -81,7 +81,7 @@ pub fn peer(n: u8) -> Peer {
     }
 }
 
-/// An event of a kind that no version knows: the first of a log, at the beginning.
+/// An event of a kind that no version knows. It is the first of its log, at the initial time.
 pub fn some_event() -> Event {
     Event {
         seq: 1,
@@ -95,14 +95,14 @@ pub fn some_event() -> Event {
     }
 }
 
-/// Something that is asked of a feature, under the client's name for a change.
+/// Builds a feature request with the idempotency id `mid`.
 pub fn asked<F: Feature>(request: RequestId, mid: Mid, feature: &F) -> Request {
     let what = crate::types::written(feature);
     Request::Feature(Asked { request, mid, number: F::NUMBER, what })
 }
 
-/// What is asked by number, without the bytes at its end that its feature does not read. If the feature can read none
-/// of it, it stays as it is.
+/// Removes the trailing bytes that a request's feature does not read. A request that the feature
+/// cannot decode is unchanged.
 pub fn cut(asked: &Asked) -> Request {
     let upto = |end: usize| {
         let what = asked.what[..end].to_vec();
@@ -112,13 +112,13 @@ pub fn cut(asked: &Asked) -> Request {
     (0..=all).map(upto).find(|cut| feature(cut).is_some()).unwrap_or_else(|| upto(all))
 }
 
-/// What a client asks of a feature, as that reads it.
+/// Decodes a client's request to a feature.
 pub fn read<Ask: DeserializeOwned>(Raw(what): &Raw) -> Ask {
     let Ok(ask) = postcard::from_bytes(what) else { unreachable!("clients ask what can be read") };
     ask
 }
 
-/// What a server's thread for passwords does, but at once, and the same each time.
+/// A synchronous, deterministic stand-in for the server's password thread.
 pub fn password(work: &PasswordWork) -> PasswordDone {
     let hash = |password: &Secret| blake3::hash(password.reveal().as_bytes()).to_hex().to_string();
     match work {
@@ -137,7 +137,7 @@ pub fn password(work: &PasswordWork) -> PasswordDone {
     }
 }
 
-/// What a disk says of a batch if it had nothing before.
+/// The result of committing a batch to an empty disk.
 pub fn first_written(batch: &Batch) -> Committed {
     let outcome = |entry: &Entry| match entry.event.identity() {
         Some(_) => Outcome::New,
@@ -146,7 +146,7 @@ pub fn first_written(batch: &Batch) -> Committed {
     Committed { outcomes: batch.entries.iter().map(outcome).collect(), ..Committed::default() }
 }
 
-/// How long a frame is on the wire: its length, its kind and its body.
+/// The size of a frame on the wire: its length prefix, kind and body.
 pub fn wire_bytes(frame: &impl Wire) -> usize {
     let mut body = Vec::new();
     frame.encode_body(&mut body);

@@ -1,5 +1,6 @@
-//! One server among clients and neighbours that the test plays: what it says is kept here to be looked at, and its disk
-//! answers when the test wants. Several that answer each other are [`Servers`](super::Servers).
+//! A single test server whose clients and peers the test plays. Its outputs are recorded, and its
+//! disk responds when the test chooses. For several connected servers, see
+//! [`Servers`](super::Servers).
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -16,59 +17,59 @@ use crate::types::time::Now;
 use crate::wire::frame::{Frame, Settle, Settled};
 use crate::wire::session::Item;
 
-/// More rounds than anything takes.
+/// More rounds than any test needs to become idle.
 const ROUNDS_MAX: usize = 100_000;
 
-/// What waits until the test has it done.
+/// Which operations wait until the test completes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fsync {
-    /// Nothing.
+    /// None.
     AtOnce,
     /// Writes.
     WhenToldTo,
-    /// Reads and passwords, too.
+    /// Writes, reads and password operations.
     Stuck,
 }
 
-/// A server, and what came of what happened to it.
+/// A test server and its recorded outputs.
 pub struct Server {
-    /// Itself.
+    /// The state machine under test.
     pub replica: Replica,
-    /// Its time.
+    /// Its current time.
     pub now: Now,
-    /// Whether a write is on the disk as soon as it is handed over, and a read answered.
+    /// Whether writes and reads complete immediately.
     pub fsync: Fsync,
-    /// What is written stays here, and reads are answered from it, if there is one.
+    /// The disk, if any, that stores writes and answers reads.
     pub disk: Option<Disk>,
-    /// Writes that are not done.
+    /// Pending writes.
     pub writes: VecDeque<(PersistToken, Arc<Batch>)>,
-    /// Reads that are not answered.
+    /// Pending reads.
     pub reads: VecDeque<(ReadToken, Query)>,
     passwords: VecDeque<(ReadToken, PasswordWork)>,
-    /// So many of the passwords that come next are left, for there are too many.
+    /// How many of the next password operations fail as busy.
     pub left: usize,
-    /// How many were looked at.
+    /// How many password operations were run.
     pub looked_at: usize,
-    /// Whether neighbours say at once that they have what is to be settled, and nothing of their own.
+    /// Whether peers answer `Settle` immediately and report no events of their own.
     pub settles: bool,
     /// Everything ever written.
     pub written: Vec<Arc<Event>>,
-    /// What sessions were told, and what it counts for.
+    /// The items delivered to sessions, with their cost.
     pub told: Vec<(SessionId, Arc<Item>, usize)>,
-    /// Sessions that it cut off.
+    /// The sessions that it closed.
     pub closed: Vec<SessionId>,
-    /// What the links were sent.
+    /// The frames sent on links.
     pub sent: Vec<(Vec<LinkId>, Arc<Frame>)>,
-    /// What operators were told.
+    /// Its log messages.
     pub logged: Vec<String>,
-    /// What else it wanted done. None of it was done.
+    /// All other outputs. None of them was executed.
     pub others: Vec<Output>,
     last_session: u64,
     last_request: u64,
 }
 
 impl Server {
-    /// It begins with what was loaded, and has no disk yet. `seed` feeds its randomness.
+    /// Creates a server from loaded state, without a disk. `seed` drives its randomness.
     pub fn new(config: Config, loaded: &Loaded, seed: u64) -> Self {
         Self {
             replica: Replica::new(config, loaded, seed, BEGINNING),
@@ -92,7 +93,7 @@ impl Server {
         }
     }
 
-    /// A new run begins on its disk.
+    /// Starts a new run from its disk.
     pub fn restart(&mut self, config: Config) {
         let loaded = self.disk.as_ref().map(Disk::load).unwrap_or_default();
         self.replica = Replica::new(config, &loaded, 1, self.now);
@@ -101,13 +102,13 @@ impl Server {
         self.passwords.clear();
     }
 
-    /// Something happens, and all that comes of it.
+    /// Handles an input and all its consequences.
     pub fn give(&mut self, input: Input) {
         self.replica.handle(self.now, input);
         self.turn();
     }
 
-    /// So much time passes, then everything happens that is due.
+    /// Advances the clock and fires the timers that are due.
     pub fn pass(&mut self, time: Duration) {
         self.now = later(self.now, time);
         self.replica.handle_timeout(self.now);
@@ -128,10 +129,10 @@ impl Server {
         RequestId(self.last_request)
     }
 
-    /// Everything happens that comes of what happened, but for what waits for the test.
+    /// Processes outputs until only operations that wait for the test remain.
     ///
     /// # Panics
-    /// If a rule of the core is broken, or there is no end to it.
+    /// If an invariant of the core is violated or the server never becomes idle.
     pub fn turn(&mut self) {
         for _ in 0..ROUNDS_MAX {
             let mut asked = Vec::new();
@@ -169,7 +170,7 @@ impl Server {
         panic!("it never comes to rest");
     }
 
-    /// One thing is done that does not wait for the test; tells whether there was one.
+    /// Completes one operation that does not wait for the test. Returns whether there was one.
     fn answer(&mut self) -> bool {
         match self.fsync {
             Fsync::AtOnce => self.read() || self.look_at_password() || self.persist(),
@@ -178,7 +179,7 @@ impl Server {
         }
     }
 
-    /// The oldest write is on the disk; tells whether there was one.
+    /// Completes the oldest write. Returns whether there was one.
     pub fn persist(&mut self) -> bool {
         let Some((token, batch)) = self.writes.pop_front() else { return false };
         self.written.extend(batch.entries.iter().map(|entry| entry.event.clone()));
@@ -190,7 +191,7 @@ impl Server {
         true
     }
 
-    /// The disk, if there is one, answers the oldest read; tells whether there was one.
+    /// Answers the oldest read from the disk, if there is a disk. Returns whether it did.
     pub fn read(&mut self) -> bool {
         let Some(disk) = &self.disk else { return false };
         let Some((token, query)) = self.reads.pop_front() else { return false };

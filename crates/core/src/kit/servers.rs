@@ -1,5 +1,5 @@
-//! Whole servers that hear each other at once: nothing between them takes time or is lost, and everything they ask
-//! of their disks is answered. What needs ways, faults and a history to judge is for the simulator.
+//! A test cluster with instant, lossless links and disks that always respond. Tests that need a
+//! network model, faults or history checking use the simulator.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,47 +15,47 @@ use crate::types::time::Now;
 use crate::wire::frame::{Frame, SERVER_MINOR};
 use crate::wire::session::{Item, ServerState};
 
-/// What sessions of a server were told.
+/// An item delivered to sessions of one server.
 #[derive(Clone, Debug)]
 pub struct Told {
-    /// At which server they are.
+    /// The server's index.
     pub server: usize,
-    /// Each of them.
+    /// The receiving sessions.
     pub sessions: Vec<SessionId>,
-    /// What.
+    /// The item.
     pub item: Arc<Item>,
 }
 
-/// The servers, by their number from 0, and what is under way between them.
+/// The servers, indexed from 0, and the frames in flight between them.
 pub struct Servers {
-    /// `None`: it is dead.
+    /// Each server's replica, or `None` if it is dead.
     pub replicas: Vec<Option<Replica>>,
-    /// What each runs with.
+    /// Each server's configuration.
     pub configs: Vec<Config>,
-    /// The disk of each.
+    /// Each server's disk.
     pub disks: Vec<Disk>,
-    /// Whether disks forget what they are given to write, so that it takes no memory.
+    /// Whether disks discard writes, to save memory.
     pub forgets: bool,
-    /// Whether what servers send each other waits on its way.
+    /// Whether frames between servers are held back.
     pub is_cut: bool,
-    /// The minor version that they say they speak.
+    /// The minor version that the servers announce.
     pub minor: u16,
     /// The time, which is the same for all.
     pub now: Now,
-    /// What sessions were told. Whoever looks at it takes it out.
+    /// The items delivered to sessions. Tests drain this list.
     pub told: Vec<Told>,
-    /// What else servers wanted done, and who: to log something, or to cut somebody off. None of it was done.
+    /// Other outputs, such as log messages and disconnects, by server. None of them was executed.
     pub others: Vec<(usize, Output)>,
     /// Bytes that they sent each other.
     pub sent_bytes: usize,
-    /// Which two servers a link is between. It is named alike at both ends.
+    /// The two ends of each link. A link has the same id at both.
     links: BTreeMap<LinkId, [usize; 2]>,
     last_link: u64,
     frames: Vec<(usize, LinkId, Arc<Frame>)>,
 }
 
 impl Servers {
-    /// Each runs on a copy of that disk, and none is linked.
+    /// Creates unlinked servers, each on a copy of `disk`.
     pub fn new(configs: Vec<Config>, disk: &Disk) -> Self {
         let (now, loaded) = (BEGINNING, disk.load());
         let replica =
@@ -90,14 +90,14 @@ impl Servers {
         }
     }
 
-    /// Links each with each.
+    /// Links every pair of servers.
     pub fn link_all(&mut self) {
         for a in 0..self.replicas.len() {
             (0..a).for_each(|b| self.link(a, b));
         }
     }
 
-    /// A server loses all its links, and both ends know.
+    /// Takes down all links of a server and notifies both ends.
     pub fn unlink(&mut self, n: usize) {
         let lost: Vec<_> = self.links.extract_if(.., |_, ends| ends.contains(&n)).collect();
         for (link, ends) in lost {
@@ -105,13 +105,13 @@ impl Servers {
         }
     }
 
-    /// A server dies.
+    /// Kills a server.
     pub fn kill(&mut self, n: usize) {
         self.replicas[n] = None;
         self.unlink(n);
     }
 
-    /// A server begins a new run on its disk, without links.
+    /// Starts a new run of a server from its disk, without links.
     pub fn restart(&mut self, n: usize) {
         self.kill(n);
         let (me, wall_ms) = (&mut self.configs[n].me, self.now.wall_ms);
@@ -121,19 +121,19 @@ impl Servers {
         self.replicas[n] = Some(Replica::new(config, &self.disks[n].load(), wall_ms, self.now));
     }
 
-    /// Whether a server takes clients.
+    /// Whether a server accepts clients.
     pub fn is_ready(&self, n: usize) -> bool {
         self.replicas[n].as_ref().is_some_and(|replica| replica.state() == ServerState::Ready)
     }
 
-    /// Tells a server what happened, unless it is dead. What comes of it is for [`Self::settle`].
+    /// Passes an input to a server unless it is dead. [`Self::settle`] processes the outputs.
     pub fn give(&mut self, n: usize, input: Input) {
         if let Some(replica) = &mut self.replicas[n] {
             replica.handle(self.now, input);
         }
     }
 
-    /// So much time passes, then everything happens that is due.
+    /// Advances the clock and fires the timers that are due.
     pub fn pass(&mut self, time: Duration) {
         self.now = later(self.now, time);
         for replica in self.replicas.iter_mut().flatten() {
@@ -144,7 +144,7 @@ impl Servers {
         self.settle();
     }
 
-    /// Everything happens that comes of what happened, until nothing is under way.
+    /// Processes outputs until nothing is in flight.
     pub fn settle(&mut self) {
         loop {
             (0..self.replicas.len()).for_each(|n| self.flush(n));

@@ -1,8 +1,9 @@
-//! What only a damaged disk had, written again.
+//! Rewrites events that only a damaged disk had.
 //!
-//! A log has no holes: a disk that lost an event keeps nothing behind it, and fetches the rest from the other servers.
-//! What none of them has was acknowledged all the same. So this run writes it again, with its old id and time. Then it
-//! does not appear twice if a client repeats it, or if a disk comes back with the first event.
+//! A log has no holes, so a disk that lost an event drops everything after it and fetches the rest
+//! from other servers. Events that none of them has were still acknowledged. This run therefore
+//! writes them again with their old ids and times, so that they are not duplicated if a client
+//! resends them or a disk with the original comes back.
 
 use std::sync::Arc;
 
@@ -11,9 +12,9 @@ use crate::types::event::{Change, Event};
 use crate::types::time::{Hlc, Now};
 
 impl Node {
-    /// Writes events again that no server has. Does nothing while no writes are taken: the caller looks again later
-    /// what is still missing. The same goes for a change of a feature that some server does not know yet: writing it
-    /// would cut off all older servers for what a single disk had.
+    /// Rewrites events that no server has. Does nothing while writes are rejected, and the caller
+    /// later checks what is still missing. It also skips feature changes that some server does not
+    /// support yet, because writing one would cut off all older servers.
     pub(crate) fn say_anew(&mut self, now: Now, events: &[Arc<Event>]) {
         for event in events {
             if self.writable().is_err() {
@@ -25,7 +26,7 @@ impl Node {
             }
             let about = (event.room, event.actor, event.mid);
             let what = (event.kind, event.body.clone());
-            // Other servers took its body before.
+            // Other servers have accepted this body before.
             let _ = self.append_of(now, event.wall_ms, Hlc::default(), about, what);
         }
     }

@@ -1,8 +1,8 @@
-//! What the log says of a server that was far behind and fetches what it lacks.
+//! Logs the progress of a server that is catching up.
 //!
-//! A line when it begins, one every five seconds, and one when it is near again: how many events of how many are on its
-//! disk, and how fast. It decides nothing. `Node::state` says that a server far behind takes no clients, and
-//! `broadcast/repair.rs` decides what it asks for.
+//! It logs at the start, every five seconds and at the end: how many of the events are on disk, and
+//! the rate. This module decides nothing. `Node::state` rejects clients while the server is far
+//! behind, and `broadcast/repair.rs` decides what to request.
 
 use std::time::Duration;
 
@@ -12,17 +12,17 @@ use crate::store::Batch;
 use crate::types::id::Log;
 use crate::types::time::{Now, Time};
 
-/// A server that lacks no more than this many events is near (or [`crate::config::Limits::attach_lag`], if that is
-/// less). If a start has fewer to fetch, it is told of only if it takes longer than a period.
+/// A server that lacks at most this many events (or [`crate::config::Limits::attach_lag`], if less)
+/// has caught up. A startup with fewer to fetch is logged only if it takes longer than one period.
 const NEAR_EVENTS: u64 = 1000;
 
-/// How often the progress is told.
+/// How often progress is logged.
 const TELL_PERIOD: Duration = Duration::from_secs(5);
 
-/// How often to check how far behind the server is: that goes through all logs of all links.
+/// How often the lag is checked. A check scans all logs of all links.
 const LOOK_PERIOD: Duration = Duration::from_millis(200);
 
-/// How far a server has caught up.
+/// The catch-up state of a server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct CatchUp {
     look_at: Time,
@@ -33,7 +33,7 @@ pub(crate) struct CatchUp {
 struct UnderWay {
     since: Time,
     tell_at: Time,
-    /// Events of others that were made durable, and their bytes.
+    /// The number and size of remote events made durable so far.
     events: u64,
     bytes: u64,
 }
@@ -43,7 +43,7 @@ impl CatchUp {
         Self { look_at: now, under_way: None }
     }
 
-    /// That was made durable.
+    /// Counts a batch that became durable.
     pub(crate) fn saved(&mut self, batch: &Batch, own: Log) {
         let Some(under_way) = &mut self.under_way else { return };
         for entry in batch.entries.iter().filter(|entry| entry.log != own) {
@@ -52,19 +52,19 @@ impl CatchUp {
         }
     }
 
-    /// While it is under way its end is looked for.
+    /// When to check for completion, if a catch-up is in progress.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         self.under_way.as_ref().map(|_| self.look_at)
     }
 }
 
 impl UnderWay {
-    /// How many events of how many are here, their bytes, and how many bytes come a second.
+    /// Formats the progress: event counts, bytes and throughput.
     fn so_far(&self, now: Time, lag: u64) -> String {
         let Self { events, bytes, since, .. } = self;
         let all = events.saturating_add(lag);
         let millis = u64::try_from(now.since(*since).as_millis()).unwrap_or(u64::MAX).max(1);
-        // Bytes a millisecond are thousands of them a second.
+        // Bytes per millisecond equal kilobytes per second.
         let speed = bytes / millis;
         format!(
             "{events} of {all} events, {}.{} MB, {}.{} MB/s",
@@ -77,9 +77,9 @@ impl UnderWay {
 }
 
 impl Node {
-    /// Tells how far this server is, if that is due.
+    /// Logs the progress if that is due.
     pub(crate) fn tell_catch_up(&mut self, now: Now) {
-        // A start is seen from its first moment: what comes before is in no count.
+        // Check a startup immediately, because earlier events would not be counted.
         let begins = self.catch_up.under_way.is_none() && self.is_starting();
         if now.time < self.catch_up.look_at && !begins {
             return;

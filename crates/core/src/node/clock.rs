@@ -1,32 +1,35 @@
-//! The hybrid clock (Kulkarni et al., 2014) and the fence for a server whose clock is off.
+//! The hybrid logical clock (Kulkarni et al., 2014), and fencing of a server whose clock is wrong.
 //!
-//! Replicas never reject an event for its clock (rejection would be divergence): a stamp too far
-//! ahead is kept and not followed. The *source* is fenced instead: a server whose wall clock, or whose
-//! stamps, are more than half the allowed skew from the lower median over itself and its linked
-//! voters takes no client writes, and goes on replicating and serving reads (CockroachDB's rule).
+//! Replicas never reject an event for its timestamp, since that would make them diverge. A
+//! timestamp too far ahead is stored but not followed. The *source* is fenced instead
+//! (CockroachDB's rule): if a server's wall clock or timestamps differ by more than half the
+//! allowed skew from the lower median of itself and its linked voters, it rejects client writes but
+//! keeps replicating and serving reads.
 //!
-//! A server that hears no majority can compare its clock with one thing: its certificate. If the clock is outside the
-//! certificate's time, no other server could rightly link with it. So it takes no writes until a majority says that the
-//! clock is right.
+//! A server that cannot reach a majority can compare its clock only with its certificate. If the
+//! clock is outside the validity period, no other server could legitimately link with it. It then
+//! rejects writes until a majority confirms the clock.
 //!
-//! While a wall clock is behind what is known to have passed, `cluster_time.rs` stands in for it.
+//! While the wall clock is behind a time that is known to have passed, `cluster_time.rs` replaces
+//! it.
 
 use crate::bugs::bug;
 use crate::types::time::{Hlc, Now, Time};
 
-/// Whether a server takes writes, as far as its clock goes.
+/// Whether the clock allows the server to accept writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fence {
-    /// It does.
+    /// Writes are accepted.
     Open,
-    /// It takes none: a majority says that the clock is off.
+    /// Writes are rejected because a majority says that the clock is wrong.
     Off,
-    /// It takes none: the clock is outside the time of the certificate, and no majority says that it is right.
+    /// Writes are rejected because the clock is outside the certificate's validity period and no
+    /// majority confirms it.
     Doubtful,
 }
 
-/// A wall clock that moves by more than this against the steady one was set. Clocks that are slewed
-/// move by less between two looks.
+/// A wall clock that moves by more than this relative to the monotonic clock was stepped. A slewed
+/// clock moves less between two checks.
 const SET_MS: u64 = 100;
 
 /// A server's clock.
@@ -34,21 +37,22 @@ const SET_MS: u64 = 100;
 pub struct Clock {
     last: Hlc,
     max_skew_ms: u64,
-    /// The median when there was a majority to take it from.
+    /// The last median of a majority, and when it was taken.
     median: Option<(u64, Time)>,
     fenced: bool,
-    /// Whether the verdict is of a majority that is linked now.
+    /// Whether the verdict comes from a majority that is currently linked.
     judged: bool,
-    /// When the certificate is good.
+    /// The certificate's validity period.
     certified_ms: Option<(u64, u64)>,
-    /// Whether this clock is outside that time.
+    /// Whether this clock is outside that period.
     outside: bool,
-    /// The wall clock when it was last looked at, and when that was.
+    /// The last wall-clock reading, and when it was taken.
     looked: Option<(u64, Time)>,
 }
 
 impl Clock {
-    /// A clock that goes on above `last`, the greatest stamp on the disk that is not too far ahead.
+    /// Creates a clock that continues after `last`, the greatest timestamp on disk that is not too
+    /// far ahead.
     pub const fn new(last: Hlc, max_skew_ms: u64) -> Self {
         Self {
             last,
@@ -62,27 +66,27 @@ impl Clock {
         }
     }
 
-    /// Starts from the stamps on a disk.
+    /// Creates a clock from the timestamps on a disk.
     pub fn load(stamps: impl Iterator<Item = Hlc>, max_skew_ms: u64, now: Now) -> Self {
         let horizon = now.wall_ms.saturating_add(max_skew_ms);
         let last = stamps.filter(|stamp| stamp.ms() <= horizon).max().unwrap_or_default();
         Self::new(last, max_skew_ms)
     }
 
-    /// What the fence compares: the wall clock, or the stamps if they are ahead of it.
+    /// The reading that fencing compares: the wall clock, or the last timestamp if that is later.
     pub const fn reading_ms(&self, now: Now) -> u64 {
         if now.wall_ms > self.last.ms() { now.wall_ms } else { self.last.ms() }
     }
 
-    /// The median as it should read now.
+    /// The median, extrapolated to now.
     fn median_ms(&self, now: Now) -> Option<u64> {
         let (ms, at) = self.median?;
         let since = u64::try_from(now.time.since(at).as_millis()).unwrap_or(u64::MAX);
         Some(ms.saturating_add(since))
     }
 
-    /// The time that clients are told, and message ids are judged by: the median when this clock
-    /// is off.
+    /// The time reported to clients and used to validate message ids. It is the median if this
+    /// clock is fenced.
     pub fn told_ms(&self, now: Now) -> u64 {
         match self.median_ms(now) {
             Some(median) if self.is_fenced() => median,
@@ -94,12 +98,13 @@ impl Clock {
         now.wall_ms.max(self.median_ms(now).unwrap_or(0)).saturating_add(self.max_skew_ms)
     }
 
-    /// Whether a stamp is near enough to be followed: an own event can be stamped above it.
+    /// Whether a timestamp is near enough to be followed, so that an own event can be ordered after
+    /// it.
     pub fn reaches(&self, now: Now, stamp: Hlc) -> bool {
         stamp.ms() <= self.horizon_ms(now)
     }
 
-    /// Stamps an own event above everything this server and the writer have seen.
+    /// Returns a timestamp later than everything that this server and the writer have seen.
     pub fn stamp(&mut self, now: Now, seen: Hlc) -> Hlc {
         let mut stamp = Hlc::at_ms(now.wall_ms).max(self.last.next());
         if seen.ms() <= self.horizon_ms(now) {
@@ -109,7 +114,7 @@ impl Clock {
         stamp
     }
 
-    /// Follows a stamp of another server, unless it is too far ahead.
+    /// Follows another server's timestamp unless it is too far ahead.
     pub fn observe(&mut self, now: Now, stamp: Hlc) {
         if bug!(ClockNotMerged) {
             return;
@@ -119,21 +124,21 @@ impl Clock {
         }
     }
 
-    /// Drops stamps that are too far ahead of `ms`. Stamps rise within a log, so this is allowed only before the
-    /// first one of a run.
+    /// Discards timestamps that are too far ahead of `ms`. Timestamps increase within a log, so
+    /// this is allowed only before the first one of a run.
     pub fn rewind(&mut self, ms: u64) {
         if self.last.ms() > ms.saturating_add(self.max_skew_ms) {
             self.last = Hlc::at_ms(ms);
         }
     }
 
-    /// The newest stamp given or followed.
+    /// The newest timestamp issued or followed.
     pub const fn last(&self) -> Hlc {
         self.last
     }
 
-    /// Judges this clock by those of the linked voters (`others`, in milliseconds), of `voters` in
-    /// all. Without a majority the last verdict stands.
+    /// Compares this clock with those of the linked voters (`others`, in milliseconds), out of
+    /// `voters` in total. Without a majority the last verdict stands.
     pub fn judge(&mut self, now: Now, others: &[u64], voters: usize) {
         let mut clocks = others.to_vec();
         let own = self.reading_ms(now);
@@ -145,19 +150,19 @@ impl Clock {
         clocks.sort_unstable();
         let Some(median) = clocks.get((clocks.len() - 1) / 2).copied() else { return };
         self.median = Some((median, now.time));
-        // The wall clock may be behind although the stamps, which follow those of others, are right. Or the stamps may
-        // be ahead although the wall clock was mended.
+        // The wall clock may be behind while the timestamps, which follow other servers, are right.
+        // Or the timestamps may still be ahead after the wall clock was corrected.
         let is_off = |ms: u64| ms.abs_diff(median) > self.max_skew_ms / 2;
         self.fenced = is_off(now.wall_ms) || is_off(own);
     }
 
-    /// The certificate is good from then until then, in unix milliseconds.
+    /// Sets the certificate's validity period, in Unix milliseconds.
     pub const fn certified(&mut self, begins_ms: u64, ends_ms: u64) {
         self.certified_ms = Some((begins_ms, ends_ms));
     }
 
-    /// Compares the clock with the certificate. Says whether the clock was set since the last look. Then it must be
-    /// judged anew, by what the others' clocks should read now, before it stamps anything.
+    /// Compares the clock with the certificate, and returns whether it was stepped since the last
+    /// check. If so, it must be compared with the other clocks again before it issues a timestamp.
     pub fn look(&mut self, now: Now) -> bool {
         let outside = |(begins, ends)| now.wall_ms < begins || now.wall_ms > ends;
         self.outside = self.certified_ms.is_some_and(outside) && !bug!(CertificateIgnored);
@@ -168,7 +173,7 @@ impl Clock {
         self.looked.replace((now.wall_ms, now.time)).is_some_and(was_set)
     }
 
-    /// Whether writes are taken.
+    /// Whether writes are accepted.
     pub const fn fence(&self) -> Fence {
         if self.fenced {
             Fence::Off
@@ -194,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn stamps_rise_when_the_wall_clock_goes_back() {
+    fn timestamps_increase_when_wall_clock_goes_back() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         let first = clock.stamp(at(1000), Hlc::default());
         let second = clock.stamp(at(500), Hlc::default());
@@ -202,14 +207,14 @@ mod tests {
     }
 
     #[test]
-    fn a_stamp_follows_what_the_writer_saw_elsewhere() {
+    fn timestamp_follows_what_the_writer_saw() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         let seen = Hlc::at_ms(2500);
         assert!(clock.stamp(at(1000), seen) > seen);
     }
 
     #[test]
-    fn a_stamp_far_ahead_is_not_followed() {
+    fn timestamp_far_ahead_is_not_followed() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.observe(at(1000), Hlc::at_ms(1_000_000));
         assert_eq!(clock.last(), Hlc::default());
@@ -217,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_right_is_told_and_the_median_for_one_that_is_off() {
+    fn fenced_clock_reports_the_median() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(at(100_000), &[100_400, 100_500], 3);
         assert_eq!(clock.told_ms(at(100_000)), 100_000);
@@ -226,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_majority_of_the_voters_judges_and_half_of_them_does_not() {
+    fn fencing_needs_a_majority() {
         let is_judged = |others: &[u64], voters| {
             let mut wrong = Clock::new(Hlc::default(), 2000);
             wrong.judge(at(3_700_000), others, voters);
@@ -238,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn the_one_of_three_that_is_off_fences_itself() {
+    fn skewed_server_of_three_fences_itself() {
         let now = at(100_000);
         let mut right = Clock::new(Hlc::default(), 2000);
         right.judge(now, &[100_100, 3_700_000], 3);
@@ -251,13 +256,14 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_is_behind_is_off_though_stamps_of_others_are_followed() {
+    fn slow_clock_is_fenced_despite_following_timestamps() {
         let behind = at(90_000);
         let others = [100_000, 100_100];
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(behind, &others, 3);
         assert_eq!(clock.fence(), Fence::Off);
-        // Others write all the time: the next stamp would be right, and the clock is not.
+        // Other servers write constantly, so the next timestamp would be right although the clock
+        // is not.
         clock.observe(behind, Hlc::at_ms(100_050));
         clock.judge(behind, &others, 3);
         assert_eq!(clock.fence(), Fence::Off);
@@ -266,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_was_set_back_is_off_while_its_stamps_are_ahead() {
+    fn corrected_clock_stays_fenced_while_timestamps_are_ahead() {
         let mut clock = Clock::new(Hlc::at_ms(110_000), 2000);
         clock.judge(at(100_000), &[100_000, 100_100], 3);
         assert_eq!(clock.fence(), Fence::Off);
@@ -283,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_outside_the_time_of_the_certificate_is_believed_only_with_a_majority() {
+    fn clock_outside_certificate_validity_needs_a_majority() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.certified(50_000, 100_000);
         for (wall_ms, fence) in [
@@ -305,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_starts_from_the_greatest_stamp_that_is_not_too_far_ahead() {
+    fn clock_starts_from_greatest_plausible_timestamp() {
         let start = |stamps: &[u64]| {
             let stamps = stamps.iter().map(|ms| Hlc::at_ms(*ms));
             Clock::load(stamps, 2000, at(1000)).last().ms()
@@ -317,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stamp_as_far_ahead_as_clocks_may_differ_is_followed_and_the_next_is_not() {
+    fn timestamps_are_followed_up_to_max_skew() {
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.observe(at(1000), Hlc::at_ms(3000));
         assert_eq!(clock.last(), Hlc::at_ms(3000));
@@ -332,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_may_be_off_by_half_of_what_clocks_may_differ() {
+    fn clock_may_differ_by_half_the_max_skew() {
         let fence = |own: u64, others: &[u64], voters: usize| {
             let mut clock = Clock::new(Hlc::default(), 2000);
             clock.judge(at(own), others, voters);
@@ -342,19 +348,19 @@ mod tests {
         assert_eq!(fence(11_001, &[10_000, 10_000], 3), Fence::Off);
         assert_eq!(fence(9000, &[10_000, 10_000], 3), Fence::Open);
         assert_eq!(fence(8999, &[10_000, 10_000], 3), Fence::Off);
-        // The lower median: of two clocks the earlier is right.
+        // With the lower median, the earlier of two clocks is right.
         assert_eq!(fence(20_000, &[10_000], 2), Fence::Off);
         assert_eq!(fence(10_000, &[20_000], 2), Fence::Open);
         assert_eq!(fence(10_000, &[20_000, 20_000, 20_000], 4), Fence::Off);
         assert_eq!(fence(20_000, &[10_000, 10_000, 20_000], 4), Fence::Off);
-        // Two of four are no majority, and one alone of one is nothing to go by.
+        // Two of four are no majority, and a single server has nothing to compare with.
         assert_eq!(fence(90_000, &[10_000], 4), Fence::Open);
         assert_eq!(fence(90_000, &[10_000], 3), Fence::Off);
         assert_eq!(fence(90_000, &[], 1), Fence::Open);
     }
 
     #[test]
-    fn a_clock_that_is_off_tells_the_time_of_the_majority_which_goes_on() {
+    fn fenced_clock_extrapolates_the_median() {
         let moment = |micros, wall_ms| Now { time: Time::from_micros(micros), wall_ms };
         let mut clock = Clock::new(Hlc::default(), 2000);
         clock.judge(moment(0, 50_000), &[10_000, 10_100], 3);
@@ -362,14 +368,14 @@ mod tests {
         assert_eq!(clock.told_ms(moment(700_000, 50_700)), 10_800);
         clock.judge(moment(0, 10_000), &[10_000, 10_100], 3);
         assert_eq!(clock.told_ms(moment(0, 10_000)), 10_000, "one that is right tells its own");
-        // A stamp is held against the later of the two.
+        // A timestamp is compared with the later of the two.
         clock.judge(moment(0, 5000), &[10_000, 10_000], 3);
         assert!(clock.reaches(moment(0, 5000), Hlc::at_ms(12_000)));
         assert!(!clock.reaches(moment(0, 5000), Hlc::at_ms(12_001)));
     }
 
     #[test]
-    fn a_clock_that_is_set_is_noticed_and_one_that_is_slewed_is_not() {
+    fn step_is_detected_and_slew_is_not() {
         let moment = |ms: u64, wall_ms| Now { time: Time::from_micros(ms * 1000), wall_ms };
         let mut clock = Clock::new(Hlc::default(), 2000);
         assert!(!clock.look(moment(0, 1000)), "nothing to compare with");

@@ -1,17 +1,20 @@
 //! Cluster time: the wall clock, unless that is behind a time that is known to have passed.
 //!
-//! A machine without a battery-backed clock boots with an old time. So every write also saves two lower bounds, which
-//! a new run advances by its steady clock:
+//! A host without a battery-backed clock boots with an old time. So every write also saves two
+//! lower bounds, which a new run advances by its monotonic clock:
 //!
-//! - The *agreed* time is the median of a majority of the voters. One wrong clock cannot raise it, so a server may
-//!   adopt it from any peer.
-//! - The *stamped* time is the newest timestamp that this server issued or followed. It may come from a wrong clock on
-//!   an isolated server, so peers adopt it only if all their wall clocks are known to be wrong.
+//! - The *agreed* time is the median of a majority of the voters. One wrong clock cannot raise it,
+//!   so a server may adopt it from any peer.
+//! - The *stamped* time is the newest timestamp that this server issued or followed. It may come
+//!   from a wrong clock on an isolated server, so peers adopt it only if all their wall clocks are
+//!   known to be wrong.
 //!
-//! A majority of wall clocks that agree, and are not behind their own agreed times, overrules both bounds. That is
-//! safe: every majority includes a server that stored the newest replicated message, and saved its time with it.
+//! A majority of wall clocks that agree, and are not behind their own agreed times, overrules both
+//! bounds. That is safe: every majority includes a server that stored the newest replicated
+//! message, and saved its time with it.
 //!
-//! The rest of the core sees cluster time as [`Now::wall_ms`]. See `docs/decisions/0021-cluster-time.md`.
+//! The rest of the core sees cluster time as [`Now::wall_ms`]. See
+//! `docs/decisions/0021-cluster-time.md`.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +24,7 @@ use crate::types::id::LinkId;
 use crate::types::time::{Hlc, Now, Time};
 use crate::wire::frame::{Ping, TimePong};
 
-/// A clock reading in unix milliseconds, and the steady time at which it was taken.
+/// A clock reading in Unix milliseconds, and the monotonic time at which it was taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Reading(u64, Time);
 
@@ -123,12 +126,12 @@ impl ClusterTime {
         }
     }
 
-    /// Takes note of the machine's clocks.
+    /// Records the host's clocks.
     pub(super) const fn tick(&mut self, machine: Now) {
         self.wall = Reading(machine.wall_ms, machine.time);
     }
 
-    /// This server's certificate begins at that time.
+    /// Sets the start of the certificate's validity period.
     pub(super) const fn certified(&mut self, begins_ms: u64) {
         self.earliest_ms = begins_ms;
     }
@@ -137,12 +140,12 @@ impl ClusterTime {
         self.basis
     }
 
-    /// That moment by the machine's wall clock.
+    /// The host's wall-clock time at `time`.
     pub(super) fn machine(&self, time: Time) -> Now {
         Now { time, wall_ms: self.wall.at(time) }
     }
 
-    /// The cluster time when the machine's clocks read that.
+    /// The cluster time for a reading of the host's clocks.
     pub(crate) fn at(&self, machine: Now) -> Now {
         let stamped = self.stamped.map_or(0, |stamped| stamped.at(machine.time));
         let passed = self.agreed_ms(machine.time).max(stamped);
@@ -150,7 +153,7 @@ impl ClusterTime {
         if is_behind { Now { wall_ms: passed, ..machine } } else { machine }
     }
 
-    /// That moment in cluster time, by the wall clock of the last tick.
+    /// The cluster time at `time`, based on the wall clock of the last tick.
     pub(super) fn now(&self, time: Time) -> Now {
         self.at(self.machine(time))
     }
@@ -246,7 +249,8 @@ impl ClusterTime {
         }
 
         let mut known = median;
-        // A peer's steady clock may have run fast while it was isolated; a confirmed wall clock knows better.
+        // A peer's monotonic clock may have run fast while it was isolated. A confirmed wall clock
+        // is more reliable.
         if !self.wall_confirmed {
             known = known.max(self.reports.values().map(|peer| peer.at(time).agreed).max());
         }

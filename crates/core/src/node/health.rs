@@ -1,9 +1,10 @@
-//! Which links live: pings on the control stream, suspicion, and hints from the kernel.
+//! Failure detection for links: pings on the control stream, suspicion, and hints from the kernel.
 //!
-//! Any frame counts as life. A link silent for `suspect_after` is not waited for, one silent for
-//! `down_after` is closed. Pings belong to the loop and not to the transport, because a transport
-//! that keeps alive proves nothing about the loop. A loop that itself stood still must not declare
-//! the others dead: a gap of over a second between its own ticks moves all deadlines by the gap.
+//! Any frame counts as a sign of life. A link that is silent for `suspect_after` is no longer
+//! waited for, and one that is silent for `down_after` is closed. The event loop sends the pings,
+//! because transport keep-alives prove nothing about the loop. A loop that was itself stalled must
+//! not declare its peers dead, so a gap of over a second between ticks extends all deadlines by
+//! that gap.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,7 +15,7 @@ use crate::types::server::LinkState;
 use crate::types::time::{Now, Time};
 use crate::wire::frame::Ping;
 
-/// If the time between two ticks is longer than this, the process stood still.
+/// A longer gap between two ticks means that the process was stalled.
 const STALL: Duration = Duration::from_secs(1);
 
 /// The health of one link.
@@ -23,7 +24,7 @@ struct Pulse {
     slot: Slot,
     heard: Time,
     ping_at: Time,
-    /// Until when the kernel's hint must be disproved.
+    /// The deadline for disproving the kernel's hint.
     probe_until: Option<Time>,
     suspect: bool,
     rtt_micros: u64,
@@ -39,19 +40,19 @@ pub struct Health {
     last_tick: Time,
 }
 
-/// What is to be done about a link.
+/// An action that a link needs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Care {
     /// Ping it.
     Ping(LinkId),
-    /// It fell silent, or speaks again.
+    /// It fell silent or recovered.
     Suspect(LinkId),
     /// It is dead: close it.
     Close(LinkId),
 }
 
 impl Health {
-    /// No links yet.
+    /// Creates a detector without links.
     pub const fn new(timing: Timing, now: Now) -> Self {
         Self { timing, links: BTreeMap::new(), last_tick: now.time }
     }
@@ -75,7 +76,7 @@ impl Health {
         self.links.remove(&link);
     }
 
-    /// Every call of the core comes here first: notices when the process stood still.
+    /// Detects stalls of this process. Every call into the core runs this first.
     pub fn tick(&mut self, now: Now) {
         let gap = now.time.since(self.last_tick);
         self.last_tick = now.time;
@@ -88,7 +89,7 @@ impl Health {
         }
     }
 
-    /// Something came from a link. Tells whether it was suspected until now.
+    /// Records traffic on a link. Returns whether the link was suspect.
     pub fn heard(&mut self, now: Now, link: LinkId) -> bool {
         let Some(pulse) = self.links.get_mut(&link) else { return false };
         pulse.heard = now.time;
@@ -96,9 +97,9 @@ impl Health {
         std::mem::take(&mut pulse.suspect)
     }
 
-    /// The answer to a ping of ours. It tells the peer's clock, unless it took long: then one of the two servers stood
-    /// still in between, and the time in it is old. How old the time in a ping is, nobody knows. Returns whether the
-    /// time was fresh.
+    /// Handles a pong and returns whether its clock reading was fresh. A slow pong means that one
+    /// of the two servers stalled, so its reading is stale. The age of the reading in a ping is
+    /// never known.
     pub fn pong(&mut self, now: Now, link: LinkId, pong: Ping) -> bool {
         let Some(pulse) = self.links.get_mut(&link) else { return false };
         let rtt = now.time.as_micros().saturating_sub(pong.sent_micros).max(1);
@@ -113,9 +114,9 @@ impl Health {
         is_fresh
     }
 
-    /// The kernel says that nothing listens at the other end. So ping at once, and wait only shortly, but for at least
-    /// two round trips; how long these take is not known before the first answer. A forged hint costs that and nothing
-    /// more.
+    /// Handles the kernel's hint that nothing listens at the other end: pings immediately with a
+    /// short timeout of at least two round trips. The round trip is unknown before the first pong.
+    /// A forged hint costs only this ping.
     pub fn hint(&mut self, now: Now, link: LinkId) {
         let (timeout, unknown) = (self.timing.probe_timeout, self.timing.suspect_after);
         if let Some(pulse) = self.links.get_mut(&link)
@@ -138,7 +139,8 @@ impl Health {
         })
     }
 
-    /// The clocks of the linked slots that `votes`, as they should read now, in milliseconds.
+    /// The clocks of the linked servers for which `votes` is true, extrapolated to now, in
+    /// milliseconds.
     pub fn clocks(&self, now: Now, votes: impl Fn(&Slot) -> bool) -> Vec<u64> {
         self.links
             .values()
@@ -148,7 +150,7 @@ impl Health {
             .collect()
     }
 
-    /// When [`Self::due`] has something to say.
+    /// When [`Self::due`] next returns an action.
     pub fn next_deadline(&self) -> Option<Time> {
         self.links
             .values()
@@ -164,7 +166,7 @@ impl Health {
             .min()
     }
 
-    /// What is to be done now.
+    /// The actions that are due now.
     pub fn due(&mut self, now: Now) -> Vec<Care> {
         let mut care = Vec::new();
         for (link, pulse) in &mut self.links {
@@ -211,14 +213,14 @@ mod tests {
         health
     }
 
-    /// As [`linked`], and a ping was answered within a millisecond.
+    /// Like [`linked`], with a ping answered within a millisecond.
     fn near() -> Health {
         let mut health = linked();
         health.pong(ms(1), LINK, Ping { sent_micros: 0, clock_ms: 1 });
         health
     }
 
-    /// Lets the loop turn every 100 ms, as it does when it lives.
+    /// Ticks every 100 ms, as a healthy event loop does.
     fn turn(health: &mut Health, from: u64, to: u64) -> Vec<(u64, Care)> {
         let mut seen = Vec::new();
         for t in (from..=to).step_by(100) {
@@ -237,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn a_loop_that_stood_still_does_not_blame_the_others() {
+    fn stalled_loop_does_not_blame_peers() {
         let mut health = linked();
         health.tick(ms(10_000));
         assert_eq!(health.due(ms(10_000)), [Care::Ping(LINK)]);
@@ -265,7 +267,7 @@ mod tests {
         let mut health = near();
         health.hint(ms(100), LINK);
         assert_eq!(turn(&mut health, 100, 400), [(400, Care::Close(LINK))]);
-        // It may be far: nothing has come back from it yet.
+        // The peer may be far away, since it has never answered.
         let mut health = linked();
         health.hint(ms(100), LINK);
         let seen = turn(&mut health, 100, 2100);
@@ -274,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_pinged_every_half_second_and_its_deadlines_are_told() {
+    fn link_is_pinged_every_half_second() {
         let mut health = linked();
         let at = |ms: u64| Some(Time::from_micros(ms * 1000));
         assert_eq!(health.next_deadline(), at(500));
@@ -300,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_probe_is_due_when_it_is_told() {
+    fn probe_expires_at_its_deadline() {
         let mut health = near();
         health.hint(ms(100), LINK);
         health.due(ms(100));
@@ -325,7 +327,7 @@ mod tests {
     }
 
     #[test]
-    fn clocks_of_others_are_told_as_they_should_read_now() {
+    fn peer_clocks_are_extrapolated() {
         let mut health = linked();
         assert_eq!(health.clocks(ms(0), |_| true), [] as [u64; 0], "never told");
         health.pong(ms(100), LINK, Ping { sent_micros: 0, clock_ms: 5000 });

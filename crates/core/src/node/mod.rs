@@ -1,8 +1,8 @@
-//! Keeps the logs equal on all servers: links, broadcast, clock, health. It knows no room, no person and
-//! no client.
+//! The replication layer, which keeps the logs equal on all servers: links, broadcast, clock and
+//! health. It knows nothing about rooms, users or clients.
 //!
-//! What it finds out goes up as facts, through [`crate::replica`]. What is to be written and told comes down as wishes:
-//! `Node::append`, `Node::say`.
+//! It reports upwards through [`crate::replica`]. The chat layer writes and sends through
+//! `Node::append` and `Node::emit`.
 
 pub mod broadcast;
 pub mod clock;
@@ -38,7 +38,7 @@ use start::Start;
 use version::Version;
 pub(crate) use write::Unwritable;
 
-/// This server among the others.
+/// This server's replication state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Node {
     pub(crate) config: Arc<Config>,
@@ -53,33 +53,33 @@ pub(crate) struct Node {
     pub(crate) links: BTreeMap<LinkId, Peer>,
     settling: Settling,
     version: Version,
-    /// Links that ended because their servers are too old, until [`Node::take_cut_off`] tells.
+    /// Links closed because their servers are too old, until [`Node::take_cut_off`] reports them.
     cut_off: Vec<(LinkId, Peer)>,
     start: Start,
     pub(crate) catch_up: CatchUp,
-    /// Whether the disk refused its last write.
+    /// Whether the last disk write failed.
     pub(crate) refusing: bool,
-    /// Whether it has room for what clients write.
+    /// Whether the disk has space for client writes.
     has_room: bool,
     course: Course,
-    /// What was here when a drain began.
+    /// What this server held when a drain started.
     drained: Vector,
     pub(crate) certificate_ends_ms: Option<u64>,
     out: VecDeque<Output>,
 }
 
-/// What the operator wants of this run.
+/// The lifecycle stage that the operator requested.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Course {
     Serving,
-    /// No clients any more; the log still has to reach the other disks.
+    /// Clients are no longer accepted, but the log must still reach the other disks.
     Draining,
     Stopping,
 }
 
 impl Node {
-    /// A server's new run, with what its disk holds; `since` says which servers obey what features keep.
-    /// `rng` feeds all its randomness.
+    /// Starts a new run from the state on disk. `since` gives the server version that each
+    /// feature's data needs. `rng` is the only source of randomness.
     pub(crate) fn new(
         config: Config,
         loaded: &Loaded,
@@ -118,7 +118,7 @@ impl Node {
         }
     }
 
-    /// Takes in the machine's clocks and checks them. Returns that moment in cluster time.
+    /// Records and checks the host's clocks. Returns the cluster time.
     pub(crate) fn tick(&mut self, machine: Now) -> Now {
         self.health.tick(machine);
         self.time.tick(machine);
@@ -126,7 +126,7 @@ impl Node {
         self.time.now(machine.time)
     }
 
-    /// The end of a tick: sends and writes what has gathered.
+    /// Ends a tick by sending and writing what has accumulated.
     pub(crate) fn flush(&mut self, now: Now) {
         self.broadcast.save_time(self.time.to_save(now.time, self.clock.last()));
         self.broadcast.flush(now);
@@ -139,12 +139,12 @@ impl Node {
         self.time.certified(begins_ms);
     }
 
-    /// The next thing to do, in order.
+    /// Returns the next output for the driver.
     pub(crate) fn poll_output(&mut self) -> Option<Output> {
         self.broadcast.poll_output().or_else(|| self.out.pop_front())
     }
 
-    /// When it has something to do.
+    /// When the next timer is due.
     pub(crate) fn next_deadline(&self) -> Option<Time> {
         let parts = [
             self.health.next_deadline(),
@@ -156,7 +156,7 @@ impl Node {
         parts.into_iter().flatten().min()
     }
 
-    /// A link is up, unless that server is not to be let in.
+    /// Accepts a new link unless its server is not admitted. Returns whether it was accepted.
     pub(crate) fn link_up(&mut self, now: Now, link: LinkId, peer: &Peer) -> bool {
         if let Err(why) = self.admits(peer) {
             self.log(Severity::Error, format!("refused {} ({}): {why}", peer.slot, peer.server));
@@ -169,7 +169,7 @@ impl Node {
         true
     }
 
-    /// A link is down; tells whose it was.
+    /// Removes a link and returns its peer.
     pub(crate) fn link_down(&mut self, now: Now, link: LinkId) -> Option<Peer> {
         let peer = self.links.remove(&link)?;
         self.health.link_down(link);
@@ -181,12 +181,12 @@ impl Node {
         Some(peer)
     }
 
-    /// Links that this server ended by itself since this was last asked, and whose they were.
+    /// The links that this server closed since the last call, with their peers.
     pub(crate) fn take_cut_off(&mut self) -> Vec<(LinkId, Peer)> {
         std::mem::take(&mut self.cut_off)
     }
 
-    /// Something came over a link; tells whose it is.
+    /// Records traffic on a link and returns the peer's name.
     pub(crate) fn hear(&mut self, now: Now, link: LinkId) -> Option<Slot> {
         let slot = self.links.get(&link)?.slot.clone();
         if self.health.heard(now, link) {
@@ -195,10 +195,10 @@ impl Node {
         Some(slot)
     }
 
-    /// A frame that is not about people.
+    /// Handles a frame that is not about users.
     ///
     /// # Errors
-    /// What the other server did wrong; the link is of no use.
+    /// The peer's protocol violation. The link must be closed.
     pub(crate) fn frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
         match frame {
             Frame::Ping(ping) => self.on_ping(now, link, ping),
@@ -229,7 +229,7 @@ impl Node {
         Ok(())
     }
 
-    /// Asks a link how long it takes, and tells it the time.
+    /// Sends a ping, which measures the round trip and carries this server's time.
     pub(crate) fn ping(&mut self, now: Now, link: LinkId) {
         let sent_micros = now.time.as_micros();
         let clock_ms = self.clock.reading_ms(now);
@@ -254,13 +254,13 @@ impl Node {
         self.judge_clock(now);
     }
 
-    /// Looks how far a new run and a server far behind are.
+    /// Checks the progress of startup and catch-up.
     pub(crate) fn look_how_far(&mut self, now: Now) {
         self.check_start(now);
         self.tell_catch_up(now);
     }
 
-    /// A write is on the disk; tells what it was.
+    /// Handles a completed write and returns its batch.
     pub(crate) fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.broadcast.persisted(now, token)?;
         if std::mem::take(&mut self.refusing) {
@@ -269,7 +269,7 @@ impl Node {
         Some(batch)
     }
 
-    /// The disk refuses writes until further notice; tells whether that is news.
+    /// Records that disk writes fail until further notice. Returns whether that is new.
     pub(crate) fn persist_failed(&mut self, why: &str) -> bool {
         let what =
             format!("the disk refused a write: {why}; writes are rejected until it recovers");
@@ -277,7 +277,8 @@ impl Node {
         !std::mem::replace(&mut self.refusing, true)
     }
 
-    /// Whether the disk has room for what clients write. Returns whether it has just become full.
+    /// Records whether the disk has space for client writes. Returns whether it has just become
+    /// full.
     pub(crate) fn room(&mut self, room: Result<(), String>) -> bool {
         match (std::mem::replace(&mut self.has_room, room.is_ok()), room) {
             (true, Err(why)) => {
@@ -293,7 +294,7 @@ impl Node {
         }
     }
 
-    /// No clients are to come any more; tells whether that is news.
+    /// Stops accepting clients. Returns whether the state changed.
     pub(crate) fn drain(&mut self) -> bool {
         let is_news = self.course == Course::Serving;
         if is_news {
@@ -303,7 +304,7 @@ impl Node {
         is_news
     }
 
-    /// They may come again; tells whether that is news.
+    /// Accepts clients again. Returns whether the state changed.
     pub(crate) fn resume(&mut self) -> bool {
         let is_news = self.course == Course::Draining;
         if is_news {
@@ -312,12 +313,12 @@ impl Node {
         is_news
     }
 
-    /// This run ends.
+    /// Marks this run as stopping.
     pub(crate) const fn stop(&mut self) {
         self.course = Course::Stopping;
     }
 
-    /// Tells the other servers that this one is about to go.
+    /// Notifies peers that this server is about to stop.
     pub(crate) fn say_goodbye(&mut self) {
         let links: Vec<LinkId> = self.links.keys().copied().collect();
         for link in links {
@@ -325,16 +326,16 @@ impl Node {
         }
     }
 
-    /// What this run must have given to others before it goes: what was here when a drain began, and what it has
-    /// written since. Events of other servers that come later are passed on by those servers. Under load some are
-    /// always on their way.
+    /// What this run must replicate before it stops: what it held when the drain started, and what
+    /// it has written since. Later events of other servers are left to those servers, since under
+    /// load some are always in flight.
     pub(crate) fn owed(&self) -> Vector {
         let mut all = self.drained.clone();
         all.raise(self.own_log(), self.broadcast.next_seq() - 1);
         all
     }
 
-    /// Who the servers are.
+    /// The cluster membership.
     pub(crate) const fn members(&self) -> &Members {
         &self.broadcast.members
     }
@@ -343,12 +344,13 @@ impl Node {
         Log::of(self.config.me.origin)
     }
 
-    /// Whether all servers are linked and have said what they hold.
+    /// Whether all servers are linked and have announced what they hold.
     pub(crate) fn hears_all(&self) -> bool {
         self.broadcast.links_told() == self.links.len() && self.unreachable().is_empty()
     }
 
-    /// With all servers linked, there is no point in waiting for what none of them claims.
+    /// Whether all servers are linked and everything that they claim is durable here, so that there
+    /// is nothing to wait for.
     pub(crate) fn has_all_there_is(&self) -> bool {
         self.hears_all() && self.broadcast.durable().covers_all(&self.broadcast.claimed())
     }
@@ -369,7 +371,7 @@ impl Node {
         }
     }
 
-    /// The other servers that answer; all others when none does.
+    /// The other servers that respond, or all others if none does.
     pub(crate) fn other_servers(&self) -> Vec<ServerAddr> {
         let answers = |slot: &Slot| {
             let mut links = self.links.iter().filter(|(_, peer)| peer.slot == *slot);
@@ -382,7 +384,7 @@ impl Node {
         named.into_iter().cloned().collect()
     }
 
-    /// Slots that are not linked now.
+    /// The names of the servers that are not linked.
     pub(crate) fn unreachable(&self) -> Vec<Slot> {
         let others = self.members().others().map(|server| &server.name);
         others.filter(|slot| !self.is_linked(slot)).cloned().collect()
@@ -405,7 +407,7 @@ impl Node {
         self.say(Output::Send { links: vec![link], class, frame, cost: 64 });
     }
 
-    /// How long a link takes there and back; zero if that is not known yet.
+    /// A link's round-trip time, or zero if it is not known yet.
     pub fn round_trip(&self, link: LinkId) -> std::time::Duration {
         std::time::Duration::from_micros(self.health.link(link).1)
     }
@@ -440,7 +442,7 @@ impl Node {
         self.tell_clock(before);
     }
 
-    /// Checks what this server can tell about its clock by itself.
+    /// Runs the clock checks that need no peers.
     pub(crate) fn check_clock(&mut self, now: Now) {
         self.log_lead(now);
         let before = self.clock.fence();
@@ -483,7 +485,8 @@ impl Node {
         }
         match fence {
             Fence::Off => {
-                // Stamps that it gave while it was ahead stay ahead: the next run begins without them.
+                // Timestamps issued while the clock was ahead stay ahead. The next run starts
+                // without them.
                 let what = "this server's clock is off: it rejects writes until the clock is \
                             fixed (reads and replication continue). If it was ahead and has been \
                             corrected, restart the server.";
@@ -505,11 +508,11 @@ impl Node {
         }
     }
 
-    /// Whether that server may link: it is, or becomes, the holder of its slot, and its version is new
-    /// enough. Ask before its connection takes the place of another one.
+    /// Checks whether a server may link: it is or becomes the holder of its name, and its version
+    /// is new enough. Call this before its connection replaces another one.
     ///
     /// # Errors
-    /// Why not, and what its operator should do.
+    /// The reason, and what its operator should do.
     pub fn admits(&self, peer: &Peer) -> Result<(), String> {
         self.broadcast.admits(peer).map_err(|generation| {
             format!(

@@ -1,12 +1,15 @@
-//! Whether an event is settled: this server has all that others had accepted before they heard of it.
+//! Settles events. An event is *settled* once this server has everything that its peers accepted
+//! before they received it.
 //!
-//! If two people claim the same thing at two linked servers, then either both servers know both claims when they are
-//! settled, or the server of the later claim knew the earlier one. For that, each linked server is asked to say when it
-//! has *received* the event, and how long its own log was by then. This server waits until it has that much, too. There
-//! is no vote, and nobody waits for a disk.
+//! If two users claim the same thing at two linked servers, then either both servers know both
+//! claims once they are settled, or the server of the later claim already knew the earlier one. To
+//! achieve this, each linked server is asked to report when it has *received* the event, and how
+//! long its own log was at that point. This server then waits until it has that much. There is no
+//! vote, and peers do not wait for their disks.
 //!
-//! A server that is gone, or says nothing in time, is not waited for. Then the event is settled for now, by what is
-//! here, as in a partition. A server that died has told its clients nothing that this one does not have.
+//! A server that is gone or does not respond in time is skipped. The event is then settled
+//! provisionally from what is here, as in a partition. A dead server has told its clients nothing
+//! that this server lacks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,40 +22,42 @@ use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, SETTLES_FROM, Settle, Settled};
 
-/// How long the others are waited for, or two round trips of the slowest link if that is longer…
+/// How long to wait for peers, or two round trips of the slowest link if that is longer.
 const WAIT: Duration = Duration::from_millis(250);
-/// … but no longer than this. Twice around the world.
+/// The upper limit of that wait: twice around the world.
 const WAIT_MAX: Duration = Duration::from_millis(600);
-/// The most events about which others are asked at the same time. Beyond that, what is here decides.
+/// The maximum number of events being settled at once. Beyond that, local state decides.
 const ASKED_MAX: usize = 4096;
-/// The most answers owed to others. A server that gets no answer waits no longer than [`WAIT_MAX`].
+/// The maximum number of pending responses to peers. A peer that gets none waits at most
+/// [`WAIT_MAX`].
 const OWED_MAX: usize = 4096;
 
-/// See the module.
+/// The state of the settle protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Settling {
-    /// Events about which others were asked.
+    /// The events that are being settled.
     asked: BTreeMap<EventId, Asked>,
-    /// Who asked about which event that has not come yet, and until when he waits.
+    /// Peers' requests about events that have not arrived yet, with their deadlines.
     owed: BTreeMap<(LinkId, EventId), Time>,
-    /// How many were settled for now: counted in released programs, too, as [`super::broadcast::Counts`] are.
+    /// How many events were settled provisionally. Counted in released programs too, like
+    /// [`super::broadcast::Counts`].
     for_now: u64,
 }
 
 /// An event that is not settled yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Asked {
-    /// Until when to wait for others; `None`: no longer.
+    /// The deadline for peers, or `None` once it has passed.
     until: Option<Time>,
-    /// Those that have not answered.
+    /// The peers that have not answered.
     silent: BTreeSet<LinkId>,
-    /// How far the logs of the others went when they had it.
+    /// The lengths of the peers' logs when they received the event.
     need: Vector,
 }
 
 impl Asked {
-    /// Stops waiting for others. Returns whether that leaves something out. What has come of their logs is on its way
-    /// to the disk.
+    /// Stops waiting for peers and returns whether anything is missing. Events of theirs that have
+    /// arrived are on their way to disk.
     fn give_up(&mut self, broadcast: &Broadcast) -> bool {
         let come = |(log, upto): (Log, u64)| (log, upto.min(broadcast.held_of(log)));
         let come: Vector = self.need.iter().map(come).collect();
@@ -68,14 +73,14 @@ impl Settling {
         self.asked.values().filter_map(|asked| asked.until).min()
     }
 
-    /// Another server asks to be told when that event is here.
+    /// Records a peer's request to be notified when an event has arrived.
     pub(super) fn owe(&mut self, now: Now, link: LinkId, Settle { event }: Settle) {
         if self.owed.len() < OWED_MAX {
             self.owed.insert((link, event), now.time + WAIT_MAX);
         }
     }
 
-    /// Another server has an event about which it was asked. `log` is that of its run.
+    /// Handles a peer's confirmation of an event. `log` is the log of the peer's run.
     pub(super) fn answered(&mut self, link: LinkId, log: Log, Settled { event, own }: Settled) {
         if let Some(asked) = self.asked.get_mut(&event)
             && asked.silent.remove(&link)
@@ -98,7 +103,7 @@ impl Settling {
 }
 
 impl Node {
-    /// Asks the linked servers about an event. When [`Self::is_settled`] says so, everything that counts against it is
+    /// Starts settling an event. Once [`Self::is_settled`] returns true, every competing event is
     /// on this server's disk.
     pub(crate) fn settle(&mut self, now: Now, event: EventId) {
         let is_full = self.settling.asked.len() >= ASKED_MAX;
@@ -115,13 +120,13 @@ impl Node {
         self.settling.asked.insert(event, Asked { until, silent, need: Vector::new() });
     }
 
-    /// Whether nobody is waited for any more who was asked about an event.
+    /// Whether no peer is awaited for an event any more.
     pub(crate) fn is_settled(&self, event: EventId) -> bool {
         !self.settling.asked.contains_key(&event)
     }
 
-    /// The end of a tick: answers those who asked about what is here now. Tells whether something was settled since it
-    /// was last asked.
+    /// Ends a tick by answering peers whose events have arrived. Returns whether any event was
+    /// settled since the last call.
     pub(crate) fn look_what_is_settled(&mut self, now: Now) -> bool {
         self.answer_others(now);
         let (broadcast, durable) = (&self.broadcast, self.broadcast.durable());
@@ -153,7 +158,7 @@ impl Node {
         self.settling.owed = owed;
     }
 
-    /// How many events were settled without the word of a server that had been asked.
+    /// How many events were settled without a response from every peer.
     #[cfg(any(test, feature = "models"))]
     pub(crate) const fn settled_for_now(&self) -> u64 {
         self.settling.for_now
@@ -205,7 +210,7 @@ mod tests {
         Frame::Events(Events { log, base: 1, hops: 0, events: vec![Arc::new(event)], chain })
     }
 
-    /// The end of a tick, all of it on the disk: what is asked and answered about events.
+    /// Ends a tick, completes all writes and returns the settle frames sent.
     fn turn(node: &mut Node, now: Now) -> Vec<(LinkId, Frame)> {
         node.look_what_is_settled(now);
         node.broadcast.flush(now);
@@ -225,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn what_another_server_had_accepted_before_is_waited_for_while_it_may_come_in_time() {
+    fn earlier_peer_events_are_awaited_until_deadline() {
         let (mut node, own) = (linked(), event(1, 1));
         let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
         node.append_kind(at(0), Hlc::default(), about, (60_000, Vec::new())).unwrap();
@@ -251,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_asks_about_an_event_is_told_when_it_comes_while_he_is_there_and_waits() {
+    fn waiting_peer_is_notified_when_event_arrives() {
         let mut node = linked();
         for n in [2, 3] {
             node.frame(at(0), link(n), Frame::Settle(Settle { event: event(9, 1) })).unwrap();
@@ -271,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_asked_about_once_and_beyond_the_bound_what_is_here_decides() {
+    fn settle_requests_are_deduplicated_and_bounded() {
         let mut node = linked();
         for seq in (1..).take(ASKED_MAX + 1) {
             node.settle(at(0), event(1, seq));
@@ -282,7 +287,7 @@ mod tests {
         assert_eq!(settled, [false, true]);
     }
 
-    /// So many questions of another server about events that are not here.
+    /// Builds a state with this many requests from a peer about missing events.
     fn owing(questions: usize) -> Settling {
         let mut settling = Settling::default();
         for seq in (1..).take(questions) {
@@ -292,13 +297,13 @@ mod tests {
     }
 
     #[test]
-    fn answers_are_owed_up_to_exactly_their_bound() {
+    fn waiters_are_bounded() {
         assert_eq!(owing(OWED_MAX + 1).owed.len(), OWED_MAX);
     }
 
     #[test]
     #[should_panic(expected = "answers owed to others over their bound")]
-    fn an_answer_owed_beyond_the_bound_breaks_a_rule() {
+    fn too_many_waiters_violate_invariant() {
         let mut settling = owing(OWED_MAX);
         settling.assert_invariants();
         settling.owed.insert((link(3), event(2, 1)), Time::default());

@@ -1,4 +1,4 @@
-//! The start of a run: it takes clients once it has what the others held when it began.
+//! Startup: a new run accepts clients once it has what its peers held when it started.
 
 use std::time::Duration;
 
@@ -8,19 +8,19 @@ use crate::types::id::Log;
 use crate::types::time::{Now, Time};
 use crate::types::vector::Vector;
 
-/// How long a new run waits to hear what the others hold before it takes clients. Also how long it waits for a server
-/// whose link it lost in the meantime.
+/// How long a new run waits for its peers' announcements before it accepts clients. Also how long
+/// it waits for a server whose link was lost meanwhile.
 const START_WAIT: Duration = Duration::from_millis(1000);
 
-/// Whether a new run has what the others held when it began.
+/// The progress of startup.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Start {
-    /// Waiting to hear what they hold, until then.
+    /// Waiting for the peers' announcements until this deadline.
     Asking(Time),
-    /// Fetching this. What no live link claims any more is waited for only until then: its server may have died, and
-    /// this one must not wait for it for ever.
+    /// Fetching these events. Those that no live peer claims any more are awaited only until the
+    /// deadline, since their server may have died.
     Fetching(Vector, Option<Time>),
-    /// It has.
+    /// Startup is complete.
     Done,
 }
 
@@ -39,12 +39,12 @@ impl Start {
 }
 
 impl Node {
-    /// Whether this run has yet to fetch what the others held when it began.
+    /// Whether this run still has to fetch what its peers held when it started.
     pub(crate) fn is_starting(&self) -> bool {
         self.start != Start::Done
     }
 
-    /// A new run takes clients when it has what the others held as it began.
+    /// Advances startup.
     pub(crate) fn check_start(&mut self, now: Now) {
         if let Start::Asking(until) = self.start
             && (self.broadcast.all_told() || until <= now.time)

@@ -1,8 +1,9 @@
-//! One version for the cluster: what a newer release adds is used once every server knows it, by what it spoke
-//! when it was last linked. From then on servers that do not know it are kept out.
+//! The cluster version. A newer release's additions are used once every server supports them,
+//! judged by the version that it spoke when last linked. From then on, older servers are rejected.
 //!
-//! What a release adds is a feature, and what a feature keeps is a [`Change`]. Servers that know this kind of event
-//! keep and merge the changes of newer features, and obey them after an upgrade. Older ones never would.
+//! A release adds features, and a feature stores its data as a [`Change`]. Servers that know this
+//! event kind store and merge the changes of newer features, and enforce them after an upgrade.
+//! Older servers never would.
 
 use super::Node;
 use crate::bugs::bug;
@@ -17,10 +18,10 @@ use crate::wire::frame::{CHANGES_FROM, Events, Frame, Range};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Version {
     since: Since,
-    /// The newest minor version that something in this cluster's data needs; 0: features have changed nothing.
-    /// It never falls.
+    /// The highest minor version that this cluster's data needs, or 0 if features have changed
+    /// nothing. It never decreases.
     needed: u16,
-    /// Whether something is kept here that this program does not obey.
+    /// Whether this server stores data that it does not enforce.
     is_behind: bool,
 }
 
@@ -33,17 +34,17 @@ impl Version {
         }
     }
 
-    /// What to do if this server itself is too old.
+    /// The log message to emit if this server is too old.
     pub(super) fn advice(&self) -> Option<Output> {
         let what = "this server runs an older version of chatty-server than this cluster needs: \
                     it stores and forwards unknown events without applying them; upgrade it";
         self.is_behind.then(|| Output::Log(Severity::Error, what.into()))
     }
 
-    /// Whether a server's version is new enough for this cluster.
+    /// Checks that a server's version is new enough for this cluster.
     ///
     /// # Errors
-    /// It is not, and what to do.
+    /// A message that asks for an upgrade.
     pub(super) fn admits(&self, peer: &Peer) -> Result<(), String> {
         if !is_enough(peer.minor, self.needed) {
             return Err(format!(
@@ -59,7 +60,7 @@ fn is_enough(minor: u16, needed: u16) -> bool {
     minor >= needed || bug!(ChangesUnguarded)
 }
 
-/// The bodies of the changes that a frame brings.
+/// The bodies of the changes in a frame.
 pub(super) fn changes(frame: &Frame) -> impl Iterator<Item = &[u8]> {
     let events: &[_] = match frame {
         Frame::Events(Events { events, .. }) | Frame::Range(Range { events, .. }) => events,
@@ -75,19 +76,20 @@ impl Node {
         self.version.needed >= CHANGES_FROM
     }
 
-    /// Whether features may write changes at all. Of a certain one [`Self::may_use`] tells.
+    /// Checks whether features may write changes at all. [`Self::check_feature`] checks a specific
+    /// feature.
     ///
     /// # Errors
-    /// Which servers are in the way, and what to do.
+    /// Which servers prevent it, and what to do.
     pub(crate) fn may_use_changes(&self) -> Result<(), String> {
         self.all_speak(CHANGES_FROM)
     }
 
-    /// Whether that feature may write changes: this cluster has some already that need as new a version, or
-    /// every server of the configuration had it when it was last linked.
+    /// Checks whether a feature may write changes: either the cluster already has changes that need
+    /// as new a version, or every configured server had that version when it was last linked.
     ///
     /// # Errors
-    /// Which servers are in the way, and what to do.
+    /// Which servers prevent it, and what to do.
     pub(crate) fn may_use(&self, feature: u16) -> Result<(), String> {
         self.all_speak(self.version.since.needed(feature))
     }
@@ -106,10 +108,10 @@ impl Node {
         if in_the_way.is_empty() { Ok(()) } else { Err(in_the_way.join(". ")) }
     }
 
-    /// Accepts a change of a feature, as [`Self::append`] does other events.
+    /// Appends a feature's change, as [`Self::append`] does for other events.
     ///
     /// # Errors
-    /// Not every server knows the feature, or it is longer than they take; nothing is appended.
+    /// Not every server supports the feature, or the change is too long. Nothing is appended.
     pub(crate) fn append_change(
         &mut self,
         now: Now,
@@ -121,8 +123,8 @@ impl Node {
         self.append_kind(now, seen, about, (Change::KIND, change.encode()))
     }
 
-    /// A change with this body is about to be taken in. Servers that do not know its feature are cut off before
-    /// that, so that it is not passed on to them.
+    /// Prepares to apply a change with this body. Servers that do not support its feature are
+    /// disconnected first, so that it is not forwarded to them.
     pub(super) fn use_change(&mut self, now: Now, body: &[u8]) {
         let (feature, since) = (Change::feature_of(body), self.version.since);
         if since.obeyed(feature).is_none() && !self.version.is_behind {

@@ -1,16 +1,16 @@
-//! What this server writes into its own log, and when it takes nothing that clients write.
+//! Appends events to this server's own log, and decides when client writes are rejected.
 
 use super::Node;
 use crate::types::event::{BODY_BYTES_MAX, Body, Boot, Change, Event};
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
-/// Why nothing that clients write is taken here.
+/// Why client writes are rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unwritable {
-    /// This server's clock is off.
+    /// This server's clock is wrong.
     Clock,
-    /// Another machine goes on with the same run.
+    /// Another host continues the same run.
     Twice,
     /// The disk is full or fails.
     Disk(&'static str),
@@ -19,10 +19,10 @@ pub(crate) enum Unwritable {
 }
 
 impl Node {
-    /// Whether what clients write is taken.
+    /// Checks whether client writes are accepted.
     ///
     /// # Errors
-    /// Why not.
+    /// The reason why they are not.
     pub(crate) fn writable(&self) -> Result<(), Unwritable> {
         if self.clock.is_fenced() {
             return Err(Unwritable::Clock);
@@ -39,7 +39,7 @@ impl Node {
         Ok(())
     }
 
-    /// Why no writes are taken from clients, if it is the disk's fault: for them, the log says more.
+    /// The message for clients if the disk prevents writes. The server's log has the details.
     pub(crate) fn refuses_writes(&self) -> Option<&'static str> {
         match (self.has_room, self.refusing) {
             (false, _) => Some("this server's disk is full, so it is not accepting writes"),
@@ -58,11 +58,11 @@ impl Node {
         self.certificate_ends_ms.filter(|_| is_estimate).map_or(latest, |ends| ends.max(latest))
     }
 
-    /// Accepts an event: stamped above what its writer has seen, pushed and written at the end of
-    /// the tick. The log begins with its boot.
+    /// Appends an event with a timestamp later than what its writer has seen. It is pushed and
+    /// written at the end of the tick. The first event of a log is preceded by a boot event.
     ///
     /// # Errors
-    /// Its body is longer than other servers take; nothing is appended.
+    /// The body is longer than other servers accept. Nothing is appended.
     pub(crate) fn append(
         &mut self,
         now: Now,
@@ -73,10 +73,10 @@ impl Node {
         self.append_kind(now, seen, about, (body.kind(), body.encode()))
     }
 
-    /// Accepts an event by its kind and the bytes of its body.
+    /// Appends an event given as a kind and an encoded body.
     ///
     /// # Errors
-    /// Its body is longer than other servers take; nothing is appended.
+    /// The body is longer than other servers accept. Nothing is appended.
     pub fn append_kind(
         &mut self,
         now: Now,
@@ -87,7 +87,7 @@ impl Node {
         self.append_of(now, now.wall_ms, seen, about, what)
     }
 
-    /// The same for what was first said at some other time.
+    /// Appends an event that was first created at `wall_ms`.
     ///
     /// # Errors
     /// As for [`Self::append_kind`].

@@ -1,4 +1,4 @@
-//! What only simulations ask of a server: to write what no other one knows, and how it is doing.
+//! Methods used only by simulations: appending arbitrary events and inspecting state.
 
 use super::Replica;
 use crate::chat::rooms::Rooms;
@@ -8,10 +8,10 @@ use crate::types::id::{AccountId, Mid, RoomId};
 use crate::types::time::{Hlc, Key, Now};
 
 impl Replica {
-    /// Accepts an event of any kind, also of one that no server knows.
+    /// Appends an event of any kind, even one that no server knows.
     ///
     /// # Errors
-    /// Its body is longer than other servers take; nothing is appended.
+    /// The body is longer than other servers accept. Nothing is appended.
     pub fn append_kind(
         &mut self,
         now: Now,
@@ -22,11 +22,11 @@ impl Replica {
         self.node.append_kind(now, seen, about, what)
     }
 
-    /// Accepts a change of a feature.
+    /// Appends a feature's change.
     ///
     /// # Errors
-    /// A server of the configuration does not know the feature, or was not seen yet: which one, and what to do.
-    /// Or it is longer than other servers take. Nothing is appended.
+    /// A configured server does not support the feature or was never seen, or the change is too
+    /// long. Nothing is appended.
     pub fn append_change(
         &mut self,
         now: Now,
@@ -37,17 +37,17 @@ impl Replica {
         self.node.append_change(now, seen, about, change)
     }
 
-    /// The rooms, to be looked at.
+    /// Read access to the rooms.
     pub const fn rooms(&self) -> &Rooms {
         &self.chat.rooms
     }
 
-    /// How many names were given without the word of a server that had been asked, as in a partition.
+    /// How many names were granted provisionally, without a response from every peer.
     pub const fn given_for_now(&self) -> u64 {
         self.node.settled_for_now()
     }
 
-    /// What was done so far.
+    /// The broadcast counters so far.
     pub const fn counts(&self) -> Counts {
         self.node.broadcast.counts()
     }

@@ -1,4 +1,4 @@
-//! One server by its inputs and outputs. What its tests share is here.
+//! Shared helpers for testing one server through its inputs and outputs.
 
 use super::*;
 use crate::kit::{WALL_MS, config, first_written, peer, slot, some_event};
@@ -23,18 +23,18 @@ const fn at(ms: u64) -> Now {
     Now { time: Time::from_micros(ms * 1000), wall_ms: WALL_MS + ms }
 }
 
-/// `s1` of two, linked with `s2`, which has not said what it holds.
+/// `s1` of two, linked with `s2`, which has not announced what it holds.
 fn starting() -> Replica {
     let mut replica = Replica::new(config(1, 2), &Loaded::default(), 1, at(0));
     replica.handle(at(1), Input::LinkUp(LINK, peer(2)));
     replica
 }
 
-/// `s1` of two, linked with `s2`, taking clients.
+/// `s1` of two, linked with `s2` and accepting clients.
 fn linked() -> Replica {
     let mut replica = starting();
     replica.handle(at(1), Input::Frame(LINK, Frame::Vector(Haves { haves: Vec::new() })));
-    // Who holds which slot is written.
+    // The holders of the server names are written.
     save(&mut replica);
     assert_eq!(replica.state(), ServerState::Ready);
     replica
@@ -45,7 +45,7 @@ fn outputs(replica: &mut Replica) -> Vec<Output> {
     std::iter::from_fn(|| replica.poll_output()).collect()
 }
 
-/// What is to be written.
+/// The batch to be written.
 fn persist(outputs: &[Output]) -> Option<(PersistToken, Arc<Batch>)> {
     outputs.iter().find_map(|output| match output {
         Output::Persist(token, batch) => Some((*token, batch.clone())),
@@ -53,7 +53,7 @@ fn persist(outputs: &[Output]) -> Option<(PersistToken, Arc<Batch>)> {
     })
 }
 
-/// Makes durable what is to be written; gives the newest batch.
+/// Completes the pending writes and returns the newest batch.
 fn save(replica: &mut Replica) -> Option<Arc<Batch>> {
     let mut last = None;
     while let Some((token, batch)) = persist(&outputs(replica)) {
@@ -71,7 +71,7 @@ fn pushed(seq: u64) -> Frame {
     Frame::Events(crate::wire::frame::Events { log, base: seq, hops: 0, events, chain })
 }
 
-/// How often the first client is sent to other servers.
+/// How often the first client is redirected to other servers.
 fn leaving(replica: &mut Replica) -> usize {
     let told = |output: &Output| match output {
         Output::Deliver { sessions, item, .. } => {
@@ -113,7 +113,7 @@ fn of_three(standing: Standing, links: &[u8]) -> Replica {
 }
 
 #[test]
-fn a_body_that_no_server_takes_is_not_appended() {
+fn oversized_body_is_not_appended() {
     let mut replica = linked();
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     let topic = |bytes: usize| Body::from(Topic { nick: String::new(), text: "x".repeat(bytes) });
@@ -127,7 +127,7 @@ fn a_body_that_no_server_takes_is_not_appended() {
 }
 
 #[test]
-fn a_replica_shows_the_rooms_it_has() {
+fn replica_exposes_its_rooms() {
     let mut replica = linked();
     let lobby = RoomId::public("lobby");
     let about = (lobby, AccountId::new(8), Mid::new(9));
@@ -139,7 +139,7 @@ fn a_replica_shows_the_rooms_it_has() {
 
 #[test]
 #[should_panic(expected = "the driver drains the outputs")]
-fn outputs_that_are_left_break_a_rule() {
+fn undrained_outputs_violate_invariant() {
     let mut replica = linked();
     outputs(&mut replica);
     replica.assert_invariants();

@@ -1,4 +1,4 @@
-//! How the disk's content answers a question.
+//! Executes queries against a disk's contents.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,13 +12,13 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// Bytes read from a log in one go while a client's missed lines are looked for.
+/// How many bytes of a log are read at once when scanning for a client's missed entries.
 const SCAN_BYTES: usize = 256 * 1024;
 
 /// Answers a query.
 ///
 /// # Errors
-/// Those of the view.
+/// Any error of the view.
 pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
     Ok(match query {
         Query::Events { log, from, to, bytes_max } => {
@@ -59,7 +59,7 @@ pub fn answer<V: View>(view: &V, query: &Query) -> Result<Rows, V::Error> {
     })
 }
 
-/// The messages of these names that are kept, by their places.
+/// The retained messages with these identities, sorted by key.
 fn lines_of<V: View>(view: &V, messages: &[Identity]) -> Result<Vec<Line>, V::Error> {
     let mut lines = Vec::new();
     for message in messages {
@@ -77,9 +77,9 @@ pub(super) fn line<V: View>(view: &V, key: Key) -> Result<Option<Line>, V::Error
     Ok(entries.into_iter().next().map(|e| Line { origin: key.origin, event: e.event }))
 }
 
-/// Up to `limit` lines below `before` that `fits` accepts, oldest first, and whether more may be
-/// below. Looks at 10 times `limit` places at most, so that a page is bounded work. A message that has
-/// just moved to a place that does not fit yet is shown where it was.
+/// Returns up to `limit` entries before `before` that `fits` accepts, oldest first, and whether
+/// there may be more. It scans at most ten times `limit` keys to bound the work. A message that has
+/// just moved to a key that does not fit yet is shown at its old key.
 fn page<V: View>(
     view: &V,
     room: RoomId,
@@ -98,7 +98,7 @@ fn page<V: View>(
         let end = places.len() < limit;
         for key in places {
             if lines.len() >= limit {
-                // A place that the page has no room for: there is more, whatever comes after it.
+                // This key does not fit in the page, so there is more.
                 lines.sort_by_key(Line::key);
                 return Ok((lines, true));
             }
@@ -118,7 +118,7 @@ fn page<V: View>(
     Ok((lines, more))
 }
 
-/// Where the message at a place stood before it moved there: its smallest key that fits.
+/// The key that a message had before it moved to `place`: its smallest key that fits.
 fn was_at<V: View>(
     view: &V,
     place: Key,
@@ -129,25 +129,25 @@ fn was_at<V: View>(
     Ok(view.keys(&identity)?.into_iter().find(|key| fits(*key)))
 }
 
-/// What a query may still look at and find.
+/// How much a query may still scan and return.
 struct Left {
     places: usize,
     bytes: usize,
 }
 
-/// Lines of one room.
+/// The entries found in one room.
 struct Found {
     lines: Vec<Line>,
-    /// If lines were left out: none of them is below this key.
+    /// If entries were omitted, a lower bound of their keys.
     cut_above: Option<Key>,
 }
 
-/// Places read in one go while waiting lines are looked for.
+/// How many keys are read at once when scanning for unread direct messages.
 const PLACES_STEP: usize = 256;
 
-/// The newest lines of a room that `fits` accepts: at most `limit` of them, and bytes up to the
-/// room's share (one line may pass it, if there is anything left of the whole). Below its share of
-/// places nothing is looked at: a first page of the room's history shows what is there.
+/// The newest entries of a room that `fits` accepts, up to `limit` and the room's share of bytes.
+/// One entry may exceed that share if the total budget allows. The scan stops at the room's share
+/// of keys. The first page of the room's history shows the rest.
 fn newest<V: View>(
     view: &V,
     room: RoomId,
@@ -206,7 +206,7 @@ fn since<V: View>(
     let mut lines = Vec::new();
     let mut bytes = 0;
     for (log, upto) in within.iter() {
-        // The cursor is a client's word: it may be anything.
+        // The cursor comes from a client and is untrusted.
         let mut from = cursor.upto(log).saturating_add(1);
         while from <= upto {
             let entries = view.events(log, from, upto, SCAN_BYTES)?;
@@ -231,9 +231,9 @@ fn since<V: View>(
     Ok(Rows::Since(lines))
 }
 
-/// Below what nothing is missing.
+/// Returns a key below which nothing is missing.
 fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, V::Error> {
-    // Stamps rise within a log: its first missing event bounds all that are missing of it.
+    // Timestamps increase within a log, so its first missing event bounds all the others.
     let mut least = Key::MAX;
     for (log, upto) in within.iter() {
         let next = cursor.upto(log).saturating_add(1);
@@ -246,7 +246,7 @@ fn too_far<V: View>(view: &V, cursor: &Vector, within: &Vector) -> Result<Rows, 
     Ok(Rows::TooFar(least))
 }
 
-/// Whether a line sorts below some event of a cursor.
+/// Whether an entry sorts before some event of a cursor.
 fn is_below<V: View>(view: &V, cursor: &Vector, line: &Line) -> Result<bool, V::Error> {
     for (log, upto) in cursor.iter() {
         let newest = view.events(log, upto, upto, 1)?;
@@ -257,8 +257,8 @@ fn is_below<V: View>(view: &V, cursor: &Vector, line: &Line) -> Result<bool, V::
     Ok(false)
 }
 
-/// Whether a client with this cursor has that message under another key, or is told it under one
-/// that is smaller.
+/// Whether a client with this cursor already has the message under another key, or will receive it
+/// under a smaller one.
 fn is_told_otherwise<V: View>(
     view: &V,
     cursor: &Vector,

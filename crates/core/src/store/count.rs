@@ -1,8 +1,9 @@
-//! Which messages stay in a room that keeps a number of them: those said last, by their ids.
+//! Count-based retention: finds a room's newest messages by id.
 //!
-//! Floors go by the ids of messages, and timelines by their stamps. A message that waited for a server
-//! has a newer stamp than its id, so the newest lines need not be those said last. Their ids are looked
-//! at one by one, until none further down can be newer than those that stay.
+//! Retention cutoffs apply to message ids, while timelines are ordered by timestamp. A message that
+//! waited for a server has a timestamp later than its id, so the last timeline entries need not be
+//! the last ones sent. Ids are therefore scanned one by one until no earlier entry can be newer
+//! than those retained.
 
 use std::collections::BTreeMap;
 
@@ -11,36 +12,36 @@ use super::answer::line;
 use crate::types::id::RoomId;
 use crate::types::time::Key;
 
-/// Places looked at in one piece, so that a count runs beside everything else.
+/// How many keys one step scans, so that counting does not block other work.
 const PIECE_PLACES: usize = 1024;
 
-/// How far the messages of a room are counted, from the newest place down.
+/// The progress of counting a room's messages, from the newest backwards.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Count {
-    /// How many stay; 1 or more.
+    /// How many messages to retain. At least 1.
     pub keep: u64,
-    /// The most milliseconds by which an id may be ahead of its message's stamp.
+    /// How far an id may be ahead of its message's timestamp, in milliseconds.
     pub ahead_ms: u64,
-    /// The last place that was looked at.
+    /// The last key scanned.
     pub below: Key,
-    /// The newest ids so far, unix milliseconds, and how many messages have each: as many as stay, with
-    /// all of the oldest millisecond.
+    /// The number of messages for each of the newest id times, in Unix milliseconds. It covers
+    /// `keep` messages and all of the oldest millisecond.
     pub newest: BTreeMap<u64, u64>,
     /// How many messages these are.
     pub found: u64,
-    /// Whether there is nothing more to look at.
+    /// Whether the scan is complete.
     pub is_over: bool,
 }
 
 impl Count {
-    /// Before the newest place.
+    /// Starts a count at the newest entry.
     pub const fn begin(keep: u64, ahead_ms: u64) -> Self {
         let newest = BTreeMap::new();
         Self { keep, ahead_ms, below: Key::MAX, newest, found: 0, is_over: false }
     }
 
-    /// Unix milliseconds: of what was looked at, messages of older ids may go. `None` if there are too few
-    /// for that.
+    /// The id time, in Unix milliseconds, before which scanned messages may be erased. `None` if
+    /// too few were found.
     pub fn stays_from(&self) -> Option<u64> {
         let (oldest, _) = self.newest.first_key_value()?;
         (self.found >= self.keep).then_some(*oldest)
@@ -57,7 +58,7 @@ impl Count {
     }
 }
 
-/// Goes on with a count.
+/// Runs one step of a count.
 pub(super) fn go_on<V: View>(view: &V, room: RoomId, mut count: Count) -> Result<Count, V::Error> {
     let places = view.places(room, count.below, PIECE_PLACES)?;
     count.is_over = places.len() < PIECE_PLACES;

@@ -1,9 +1,10 @@
-//! What the disk holds, what a write does to it, and how reads are answered: pure functions over
-//! a [`View`], so that the database and the simulator's disk share every rule.
+//! The storage model: what a disk holds, what a write does and how queries are answered. These are
+//! pure functions over a [`View`], so the database and the simulator's disk share every rule.
 //!
-//! An event and everything derived from it (timeline place, message identity, register, digest)
-//! are rows of one atomic, fsynced batch. The alias rule lives here: of all events of one message
-//! identity the smallest [`Key`] is the line, the others are aliases that no timeline shows.
+//! An event and everything derived from it (timeline entry, message identity, register, checksum)
+//! are rows of one atomic, fsynced batch. The alias rule lives here: of all events with one message
+//! identity, the one with the smallest [`Key`] is the timeline entry. The others are aliases that
+//! no timeline shows.
 
 pub mod register;
 pub mod scrub;
@@ -34,65 +35,65 @@ pub use query::{Query, Rows};
 pub use since::Since;
 pub use walk::Walk;
 
-/// An event of a log, with the chain at it.
+/// An event of a log, with its hash chain value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
-    /// Whose.
+    /// The log that the event belongs to.
     pub log: Log,
     /// The event.
     pub event: Arc<Event>,
-    /// The chain at the event.
+    /// The hash chain up to and including the event.
     pub chain: u64,
 }
 
-/// What is to be written at once: all of it durable, or none of it.
+/// An atomic write: either all of it becomes durable or none of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Batch {
     /// Events; those of one log in order, without holes, right after what the disk holds.
     pub entries: Vec<Entry>,
-    /// What other servers said they hold: (server, log, events).
+    /// What other servers have announced to hold, as `(server, log, events)`.
     pub disks: Vec<(ServerId, Log, u64)>,
-    /// New holders of slots, and those that speak another version now: what was counted for an old holder
-    /// is forgotten.
+    /// New holders of server names, and holders whose version changed. The counts for a replaced
+    /// holder are dropped.
     pub slots: Vec<SlotHolder>,
-    /// How much this disk can be trusted from now on.
+    /// The disk's new health state.
     pub standing: Option<Standing>,
     /// The cluster time. It is saved with other writes and causes none by itself.
     pub time: Option<SavedTime>,
-    /// Floors that are on a majority of disks: what is below them need not be kept.
+    /// The retention cutoffs that are replicated. Messages before them need not be stored.
     pub floors: Floors,
-    /// Go on erasing what is below them after this identity.
+    /// Continue erasing expired messages after this identity.
     pub sweep: Option<SweepAfter>,
-    /// Go on erasing register writes that lost.
+    /// Continue erasing superseded register writes.
     pub tidy: Option<Tidy>,
 }
 
-/// Lower bounds of the cluster time for the next run, in unix milliseconds; 0 if unknown.
+/// Lower bounds of the cluster time for the next run, in Unix milliseconds, or 0 if unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct SavedTime {
-    /// The time that a majority of the voters agreed on, advanced by the steady clock.
+    /// The time that a majority of the voters agreed on, advanced by the monotonic clock.
     pub agreed_ms: u64,
     /// The newest timestamp that this server issued or followed.
     pub stamped_ms: u64,
 }
 
-/// A step of erasing register writes that lost.
+/// One step of erasing superseded register writes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Tidy {
-    /// Those after this one; `None`: from the first.
+    /// Where to resume. `None` starts at the first.
     pub after: Option<Key>,
-    /// What is on a majority of disks: only what lost to one of these may go.
+    /// The replicated events. Only writes superseded by one of these may be erased.
     pub replicated: Arc<Vector>,
 }
 
-/// Rooms, and up to which unix millisecond their messages are gone.
+/// For each room, the Unix millisecond up to which its messages have expired.
 pub type Floors = Arc<BTreeMap<RoomId, u64>>;
 
-/// Where a sweep over the message identities goes on; `None`: at the beginning.
+/// Where a sweep over message identities resumes. `None` starts at the beginning.
 pub type SweepAfter = Option<Identity>;
 
 impl Batch {
-    /// Whether there is nothing that must be written soon: what other disks hold can wait.
+    /// Whether the batch has nothing urgent. Counts of peer disks can wait.
     pub fn can_wait(&self) -> bool {
         self.entries.is_empty()
             && self.slots.is_empty()
@@ -102,74 +103,74 @@ impl Batch {
     }
 }
 
-/// Who holds a slot of the configuration, and what it speaks.
+/// The disk that currently holds a configured server name, and its version.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SlotHolder {
-    /// The slot.
+    /// The server name.
     pub slot: Slot,
     /// The disk.
     pub server: ServerId,
-    /// Which certificate of the slot.
+    /// The generation of its certificate.
     pub generation: Generation,
-    /// The minor version that it spoke when it was last linked; `None`: not known.
+    /// The minor version that it spoke when it was last linked, if known.
     pub minor: Option<u16>,
 }
 
-/// What a written event turned out to be.
+/// How a written event affected the timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome {
-    /// No message, or a kind that is not known here.
+    /// It is not a message, or its kind is unknown.
     NoMessage,
-    /// A message that was not there before.
+    /// A new message.
     New,
-    /// A message that is there with a smaller key.
+    /// A message that already exists with a smaller key.
     Alias {
-        /// Its place.
+        /// The existing key.
         of: Key,
     },
-    /// A message that was there with a larger key, and moves.
+    /// A message that existed with a larger key and now moves.
     Moved {
-        /// Its place until now.
+        /// Its previous key.
         from: Key,
     },
-    /// A message below its room's floor: it is gone already.
+    /// A message before its room's retention cutoff, which has already expired.
     Below,
 }
 
-/// What a written batch did.
+/// The results of a committed batch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Committed {
-    /// What each of its events turned out to be, in the batch's order.
+    /// The outcome of each event, in batch order.
     pub outcomes: Vec<Outcome>,
-    /// The sums of the rooms it changed.
+    /// The checksums of the rooms that it changed.
     pub sums: Vec<(RoomId, Sum)>,
-    /// If it swept: where to go on, or that all is done.
+    /// The progress of the sweep, if it ran one.
     pub swept: Option<Swept>,
-    /// If it tidied: where to go on, or that all is done.
+    /// The progress of the compaction, if it ran one.
     pub tidied: Option<Tidied>,
 }
 
-/// How far a step of erasing came.
+/// The progress of an incremental erase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Erased<T> {
     /// There may be more after this.
     Upto(T),
-    /// Everything was looked at.
+    /// The scan is complete.
     All,
 }
 
-/// Of messages below the floors.
+/// The progress of erasing expired messages.
 pub type Swept = Erased<Identity>;
 
-/// Of register writes that lost.
+/// The progress of erasing superseded register writes.
 pub type Tidied = Erased<Key>;
 
-/// How many messages a room's timeline has, and a hash over them in any order.
+/// The number of messages in a room's timeline, and an order-independent hash of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Sum {
-    /// Messages.
+    /// The number of messages.
     pub messages: u64,
-    /// The wrapping sum of a hash of each.
+    /// The wrapping sum of their hashes.
     pub digest: u64,
 }
 
@@ -185,7 +186,7 @@ impl Sum {
     }
 }
 
-/// The hash of one line in a [`Sum`]: its place, its identity and its content.
+/// The hash of one entry in a [`RoomChecksum`]: its key, identity and content.
 pub(crate) fn line_hash(key: Key, event: &Event) -> u64 {
     let mut hasher = blake3::Hasher::new();
     hasher.update(&key.hlc.bits().to_be_bytes());
@@ -198,7 +199,7 @@ pub(crate) fn line_hash(key: Key, event: &Event) -> u64 {
     first_eight(&hasher.finalize())
 }
 
-/// The floor that a register says.
+/// The retention cutoff stored in a register.
 fn floor_of(register: Option<&Register>) -> u64 {
     match register {
         Some(Register::Floor { ms, .. }) => *ms,
@@ -206,23 +207,24 @@ fn floor_of(register: Option<&Register>) -> u64 {
     }
 }
 
-/// Whether a message of that id is below a room's floor; 0: there is none.
+/// Whether a message id is before a room's retention cutoff. A cutoff of 0 means none.
 pub(crate) const fn is_below_floor(mid: Mid, floor_ms: u64) -> bool {
     floor_ms > 0 && mid.unix_ms() <= floor_ms
 }
 
-/// The most milliseconds by which the name of a change may be ahead of its stamp, as clocks may be.
+/// How far the id of a change may be ahead of its timestamp, in milliseconds. This is the allowed
+/// clock skew.
 const AHEAD_MS: u64 = 2000;
 
-/// Whether the disk keeps the name of a change with that stamp. Like those of messages, names are sorted by the times
-/// in them, but the name of a change may say any time. A name without a time would come before all others, and the
-/// database would have to write tables again that it can leave alone while rows come in order. After a name far ahead,
-/// it would have to look for every message, because only what is newer than all names is certainly new.
+/// Whether the disk indexes the id of a change with this timestamp. Ids are sorted by their time,
+/// but a change's id may contain any time. One without a time would sort first and make the
+/// database rewrite tables that it can leave alone while rows arrive in order. One far ahead would
+/// force a lookup for every message, since only an id newer than all others is certainly new.
 pub(crate) fn keeps_name(name: Mid, stamp: Hlc) -> bool {
     (1..=stamp.ms().saturating_add(AHEAD_MS)).contains(&name.unix_ms())
 }
 
-/// Whether a line is to be shown: an event of its room that is no message, or one above the floor.
+/// Whether an event is still shown: it is not a message, or it is after the retention cutoff.
 pub(crate) fn is_kept(event: &Event, floor_ms: u64) -> bool {
     if bug!(FloorOnStamp) {
         return event.identity().is_none() || event.hlc.ms() > floor_ms;
@@ -230,51 +232,51 @@ pub(crate) fn is_kept(event: &Event, floor_ms: u64) -> bool {
     event.identity().is_none_or(|identity| !is_below_floor(identity.mid, floor_ms))
 }
 
-/// One row to write. How keys are laid out is the store's affair.
+/// One row to write. The store decides the key layout.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row {
     /// Append to a log.
     Event(Entry),
-    /// Replace an event of a log by what is left of it.
+    /// Replace an event of a log with its stub.
     Void(Entry),
-    /// A message has a place in a room's timeline.
+    /// Add a message to a room's timeline.
     Place(RoomId, Key),
-    /// It has it no longer.
+    /// Remove a message from a room's timeline.
     Unplace(RoomId, Key),
-    /// All keys of a message identity, the smallest first: that one is its line.
+    /// All keys of a message identity, in ascending order. The first is its timeline entry.
     Keys(Identity, Vec<Key>),
-    /// A message identity is forgotten.
+    /// Remove a message identity.
     ForgetKey(Identity),
     /// A register's merged value.
     Register(RegisterKey, Register),
-    /// A write of that register lost to another one.
+    /// A write of this register was superseded by another.
     Lost(Key, RegisterKey),
-    /// What is to be remembered of a write that lost is done.
+    /// Remove the record of a superseded write.
     ForgetLost(Key),
-    /// A room's sum.
+    /// A room's checksum.
     Sum(RoomId, Sum),
     /// What another server holds of a log.
     Disk(ServerId, Log, u64),
     /// Forget all [`Row::Disk`]s of that server.
     ForgetDisk(ServerId),
-    /// Who holds a slot.
+    /// The holder of a server name.
     Slot(SlotHolder),
-    /// How much this disk can be trusted.
+    /// The disk's health.
     Standing(Standing),
     /// The cluster time.
     Time(SavedTime),
 }
 
-/// What a store can look up. Everything written by an earlier batch is seen.
+/// The lookups that a store provides. They see everything written by earlier batches.
 pub trait View {
     /// Why a look-up failed.
     type Error;
 
-    /// Events `from..=to` of a log, in order, until `bytes_max` (by [`Event::cost`]) is passed;
-    /// at least one if there is one.
+    /// Events `from..=to` of a log, in order, until `bytes_max` (by [`Event::cost`]) is exceeded.
+    /// Returns at least one if any exists.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn events(
         &self,
         log: Log,
@@ -283,30 +285,30 @@ pub trait View {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, Self::Error>;
 
-    /// Up to `limit` places of a room's timeline below `below`, newest first.
+    /// Up to `limit` keys of a room's timeline before `below`, newest first.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn places(&self, room: RoomId, below: Key, limit: usize) -> Result<Vec<Key>, Self::Error>;
 
-    /// Up to `limit` places of a room's timeline above `above`, oldest first.
+    /// Up to `limit` keys of a room's timeline after `above`, oldest first.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn places_above(&self, room: RoomId, above: Key, limit: usize)
     -> Result<Vec<Key>, Self::Error>;
 
-    /// All keys of a message identity, the smallest first.
+    /// All keys of a message identity, in ascending order.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn keys(&self, identity: &Identity) -> Result<Vec<Key>, Self::Error>;
 
-    /// Up to `limit` message identities after one, in the order of their message ids, of ids up to a unix millisecond.
-    /// Each comes with all its keys, the smallest first.
+    /// Up to `limit` message identities after `after`, in message id order, with id times up to
+    /// `upto_ms`. Each comes with all its keys in ascending order.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn identities(
         &self,
         after: Option<&Identity>,
@@ -314,56 +316,57 @@ pub trait View {
         limit: usize,
     ) -> Result<Vec<(Identity, Vec<Key>)>, Self::Error>;
 
-    /// A register.
+    /// A register's value.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn register(&self, key: &RegisterKey) -> Result<Option<Register>, Self::Error>;
 
-    /// Up to `limit` register writes that lost and are not erased, by key, after one of them.
+    /// Up to `limit` superseded register writes that are not erased yet, in key order, starting
+    /// after `after`.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn lost(
         &self,
         after: Option<Key>,
         limit: usize,
     ) -> Result<Vec<(Key, RegisterKey)>, Self::Error>;
 
-    /// A room's sum.
+    /// A room's checksum.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn sum(&self, room: RoomId) -> Result<Sum, Self::Error>;
 
-    /// The slot's holder.
+    /// The holder of a server name.
     ///
     /// # Errors
-    /// The disk's.
+    /// The read failed.
     fn slot(&self, slot: &Slot) -> Result<Option<SlotHolder>, Self::Error>;
 }
 
-/// What a start needs of the disk.
+/// The state that a server loads from disk at startup.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Loaded {
-    /// Every log: events held, chain at the last, stamp of the last.
+    /// A summary of every log.
     pub logs: Vec<LoadedLog>,
     /// Every register.
     pub registers: Vec<(RegisterKey, Register)>,
-    /// Every room's sum.
+    /// Every room's checksum.
     pub sums: Vec<(RoomId, Sum)>,
-    /// What other servers said they hold.
+    /// What other servers have announced to hold.
     pub disks: Vec<(ServerId, Log, u64)>,
-    /// Who holds each slot.
+    /// The holder of each server name.
     pub slots: Vec<SlotHolder>,
-    /// How much this disk can be trusted.
+    /// The disk's health.
     pub standing: Standing,
     /// The cluster time at the last write. Older releases and backups have none.
     pub time: Option<SavedTime>,
 }
 
 impl Loaded {
-    /// The features that have changed anything, as often as they did.
+    /// The feature number of every feature register, with repetitions.
     pub fn features(&self) -> impl Iterator<Item = u16> {
         self.registers.iter().filter_map(|(name, _)| match name {
             RegisterKey::Feature(feature, ..) => Some(*feature),
@@ -377,27 +380,27 @@ impl Loaded {
     }
 }
 
-/// A log as the disk holds it.
+/// A summary of a log on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct LoadedLog {
-    /// Which.
+    /// The log.
     pub log: Log,
-    /// How many events.
+    /// The number of events.
     pub upto: u64,
-    /// The chain at the last.
+    /// The hash chain at the last event.
     pub chain: u64,
-    /// The stamp of the last.
+    /// The timestamp of the last event.
     pub hlc: Hlc,
 }
 
-/// Why a store refuses.
+/// An error of a store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StoreError {
-    /// The disk refused or failed: what was being written is not durable.
+    /// An I/O operation failed. Whatever was being written is not durable.
     Io(String),
-    /// What is on the disk contradicts itself.
+    /// The data on disk is inconsistent.
     Corrupt(String),
-    /// It must not be used as it is, and nothing here can mend it: another version wrote it, or the
+    /// The store must not be used and cannot be repaired here: another version wrote it, or the
     /// disk did not confirm a write.
     Unusable(String),
 }
@@ -414,15 +417,15 @@ impl fmt::Display for StoreError {
 
 impl std::error::Error for StoreError {}
 
-/// A disk: written by one thread, read by any.
+/// A persistent store, written by one thread and read by any.
 pub trait Store {
-    /// A handle to read with, beside the writer.
+    /// A handle for reading concurrently with the writer.
     type Reader: Reader;
 
-    /// Everything a start needs.
+    /// Loads the state needed at startup.
     ///
     /// # Errors
-    /// The folder cannot be read, or contradicts itself.
+    /// The data folder is unreadable or inconsistent.
     fn load(&mut self) -> Result<Loaded, StoreError>;
 
     /// Writes a batch, all or nothing; durable (fsynced) when it returns.
@@ -431,16 +434,16 @@ pub trait Store {
     /// Nothing of the batch is on the disk; it may be offered again.
     fn commit(&mut self, batch: &Batch) -> Result<Committed, StoreError>;
 
-    /// Whether there is room for what clients write. What other servers have may find room after that:
-    /// it is on their disks anyway, and must come to this one to be safe.
+    /// Checks whether there is space for client writes. Replicated events may still fit beyond that
+    /// point: they are on other disks already and must reach this one to be safe.
     ///
     /// # Errors
-    /// Why not, and what to do.
+    /// Why there is no space, and what to do.
     fn room(&self) -> Result<(), String> {
         Ok(())
     }
 
-    /// A handle to read with.
+    /// Returns a read handle.
     fn reader(&self) -> Self::Reader;
 }
 

@@ -1,5 +1,5 @@
-//! What a batch writes: the rows of its events and of all that is derived from them, and the erasing
-//! of what is not kept.
+//! Plans the rows that a batch writes: its events, everything derived from them, and the erasure of
+//! expired data.
 
 use std::collections::{BTreeMap, btree_map};
 use std::sync::Arc;
@@ -14,21 +14,21 @@ use crate::types::event::{Event, Identity};
 use crate::types::id::{Mid, RoomId};
 use crate::types::time::Key;
 
-/// The most keys remembered of one message. Its sender repeats it at another server when one fails, and no server takes
-/// it twice. If there are more, the smallest are kept.
+/// The maximum number of keys recorded per message. A sender resends a message only when a server
+/// fails, and no server accepts it twice. If there are more, the smallest are kept.
 const ALIASES_MAX: usize = 16;
-/// Keys remembered of one message below a floor, so that all of them are erased. Beyond that the
-/// contents of the greatest stay.
+/// The maximum number of keys recorded per expired message, so that all are erased later. Beyond
+/// that, the content at the greatest keys remains.
 const ERASED_MAX: usize = 256;
 
-/// The rows a batch writes, and what it does.
+/// Returns the rows that a batch writes and its results.
 ///
 /// # Errors
-/// Those of the view; nothing is to be written then.
+/// Any error of the view. Nothing must be written then.
 pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V::Error> {
     let mut planned = Plan {
         view,
-        // A message is an event, a place and an identity, and changes a sum.
+        // A message writes an event, a timeline key, an identity and a checksum.
         rows: Vec::with_capacity(batch.entries.len() * 4),
         first: BTreeMap::new(),
         sums: BTreeMap::new(),
@@ -83,10 +83,10 @@ pub fn plan<V: View>(view: &V, batch: &Batch) -> Result<(Vec<Row>, Committed), V
     Ok((rows, Committed { outcomes, sums: sums.into_iter().collect(), swept, tidied }))
 }
 
-/// Message identities that one batch of a sweep looks at.
+/// How many message identities one batch of a sweep scans.
 const SWEEP_STEP: usize = 256;
 
-/// Whether a message is below its room's floor.
+/// Whether a message is before its room's retention cutoff.
 fn is_below(floors: &Floors, event: &Event) -> bool {
     floors.get(&event.room).is_some_and(|floor| is_below_floor(event.mid, *floor))
 }
@@ -98,14 +98,14 @@ pub(super) fn void(entry: &Entry) -> Entry {
 /// An identity, sorted by its id first: that begins with its time, so a new one goes to the end.
 type ByMid = (Mid, Identity);
 
-/// A batch being planned: what it changes is seen by its later events.
+/// A batch being planned. Its later events see the changes of earlier ones.
 pub(super) struct Plan<'a, V> {
     pub(super) view: &'a V,
     pub(super) rows: Vec<Row>,
-    /// The keys of messages and changes, and what stands at the smallest.
+    /// The keys of messages and changes, with the event at the smallest key.
     first: BTreeMap<ByMid, (Vec<Key>, Arc<Event>)>,
     sums: BTreeMap<RoomId, Sum>,
-    /// As they are with this batch; `None`: there is no such register.
+    /// The registers including this batch. `None` means that the register does not exist.
     registers: BTreeMap<RegisterKey, Option<Register>>,
 }
 
@@ -118,7 +118,7 @@ impl<V: View> Plan<'_, V> {
         Ok(held)
     }
 
-    /// Merges the register that an event writes, if it writes one. Of two writes one has lost.
+    /// Merges an event's register write, if it has one, and records which write was superseded.
     fn write(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let Some((name, value)) = write_of(entry.log, &entry.event) else { return Ok(()) };
         let lost = match self.register(name)? {
@@ -135,13 +135,13 @@ impl<V: View> Plan<'_, V> {
         Ok(())
     }
 
-    /// Messages of ids up to this unix millisecond are gone from the room.
+    /// The room's retention cutoff: messages with ids up to this Unix millisecond have expired.
     fn floor_ms(&mut self, room: RoomId) -> Result<u64, V::Error> {
         Ok(floor_of(self.register(RegisterKey::Floor(room))?.as_ref()))
     }
 
-    /// Erases a few messages below the floors: their places, identities and contents. The events
-    /// stay as stubs, so that the log has no hole and its chain can be checked.
+    /// Erases some expired messages: their timeline keys, identities and contents. The events
+    /// remain as stubs, so that the log has no holes and its chain can be verified.
     fn sweep(&mut self, after: SweepAfter, floors: &Floors) -> Result<Swept, V::Error> {
         let highest = floors.values().copied().max().unwrap_or(0);
         let found = self.view.identities(after.as_ref(), highest, SWEEP_STEP)?;
@@ -166,28 +166,28 @@ impl<V: View> Plan<'_, V> {
         Ok(last.filter(|_| !end).map_or(Swept::All, Swept::Upto))
     }
 
-    /// Whether a key has a place in its room's timeline.
+    /// Whether a key is in its room's timeline.
     fn is_placed(&self, room: RoomId, key: Key) -> Result<bool, V::Error> {
         let above = Key { seq: key.seq.saturating_add(1), ..key };
         Ok(self.view.places(room, above, 1)?.first() == Some(&key))
     }
 
-    /// A message came that is below its room's floor, and the floor is on too few disks to erase what
-    /// is below it. It gets no place, but a sweep finds it by its identity.
+    /// Records an expired message whose cutoff is not replicated yet. It gets no timeline entry,
+    /// but a later sweep finds it by its identity.
     fn erase_later(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let identity = entry.event.identity();
         identity.map_or(Ok(()), |identity| self.remember(identity, entry, ERASED_MAX))
     }
 
-    /// A change is found by its name when somebody asks for it again, also once it has lost and is erased. Of all that
-    /// was written for it the first counts.
+    /// Indexes a change by its id, so that a retry finds it even after it was superseded and
+    /// erased. The first event written for it counts.
     fn change(&mut self, entry: &Entry) -> Result<(), V::Error> {
         let stamp = entry.event.hlc;
         let asked = entry.event.asked_as().filter(|change| keeps_name(change.mid, stamp));
         asked.map_or(Ok(()), |change| self.remember(change, entry, 1))
     }
 
-    /// An event has that identity. Up to `most` of its keys are remembered, the smallest ones.
+    /// Records an event's key under its identity, keeping the `most` smallest keys.
     fn remember(&mut self, identity: Identity, entry: &Entry, most: usize) -> Result<(), V::Error> {
         let key = entry.event.key(entry.log.origin);
         let by_mid = (identity.mid, identity);
@@ -202,7 +202,7 @@ impl<V: View> Plan<'_, V> {
         Ok(())
     }
 
-    /// The alias rule: the smallest key of an identity is its line.
+    /// Applies the alias rule: the smallest key of an identity is its timeline entry.
     fn message(&mut self, entry: &Entry) -> Result<Outcome, V::Error> {
         let Some(identity) = entry.event.identity() else { return Ok(Outcome::NoMessage) };
         let key = entry.event.key(entry.log.origin);

@@ -1,4 +1,4 @@
-//! What a disk is asked, and what it answers.
+//! Disk queries and their results.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,74 +10,75 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// A question to the disk. `within` bounds the answer to what the asker knows to be durable.
+/// A disk query. `within` limits the result to what the caller knows to be durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Query {
-    /// A piece of a log.
+    /// A range of a log.
     Events {
         /// Which log.
         log: Log,
-        /// The first.
+        /// The first event's number.
         from: u64,
-        /// The last.
+        /// The last event's number.
         to: u64,
         /// Stop after this many bytes.
         bytes_max: usize,
     },
     /// A page of a timeline.
     Page {
-        /// Of which room.
+        /// The room.
         room: RoomId,
-        /// Lines below this.
+        /// Only entries before this key.
         before: Key,
-        /// The most lines to return.
+        /// The maximum number of entries.
         limit: usize,
         /// Only events covered by this.
         within: Arc<Vector>,
     },
-    /// Everything in some rooms above a cursor, for a client that comes back.
+    /// Everything in some rooms after a cursor, for a reconnecting client.
     Since {
         /// What the client has.
         cursor: Vector,
-        /// What there is.
+        /// The durable events.
         within: Arc<Vector>,
         /// Its rooms and direct messages.
         rooms: BTreeSet<RoomId>,
-        /// Give up after this many events looked at…
+        /// Give up after scanning this many events.
         scan_max: usize,
-        /// … or this many bytes found (by [`Event::cost`](crate::types::event::Event::cost)).
+        /// Give up after finding this many bytes (by
+        /// [`Event::cost`](crate::types::event::Event::cost)).
         bytes_max: usize,
     },
-    /// These messages, those that are still kept. Answered by a page.
+    /// These messages, if they are still retained. The result is a page.
     Lines(Vec<Identity>),
     /// Direct messages that an account has not seen.
     Waiting {
-        /// Whose: his own are not told.
+        /// The recipient. Their own messages are excluded.
         account: AccountId,
-        /// The rooms of his direct messages, and what he has seen of each.
+        /// The account's direct conversations, and what it has seen of each.
         rooms: Vec<(RoomId, Vector)>,
         /// Only events covered by this.
         within: Arc<Vector>,
-        /// The most lines to return of each room, the newest first.
+        /// The maximum number of entries per room. The newest are preferred.
         limit: usize,
-        /// The most bytes of all of them (by [`Event::cost`](crate::types::event::Event::cost)). The rooms have equal
-        /// shares.
+        /// The maximum total size (by [`Event::cost`](crate::types::event::Event::cost)), shared
+        /// equally among the rooms.
         bytes_max: usize,
-        /// The most places of timelines to look at, in all rooms together.
+        /// The maximum number of timeline keys to scan, across all rooms.
         scan_max: usize,
     },
-    /// A message by its identity, or a change.
+    /// A message or a change, by its identity.
     Message(Identity),
-    /// A piece of a count of a room's newest messages.
+    /// One step of counting a room's newest messages.
     Count {
-        /// Of which room.
+        /// The room.
         room: RoomId,
-        /// How far it is.
+        /// The progress so far.
         count: Count,
     },
-    /// A piece of everything, read again.
+    /// One step of a scrub.
     Scrub {
-        /// Where.
+        /// Where to resume.
         at: scrub::At,
         /// What is durable.
         within: Arc<Vector>,
@@ -86,26 +87,26 @@ pub enum Query {
     },
 }
 
-/// The answer to a [`Query`].
+/// The result of a [`Query`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Rows {
-    /// To [`Query::Events`].
+    /// The result of [`Query::Events`].
     Events(Vec<Entry>),
-    /// To [`Query::Page`], oldest first; whether there may be more below.
+    /// The result of [`Query::Page`], oldest first, and whether there may be older entries.
     Page(Vec<Line>, bool),
-    /// To [`Query::Since`], by key.
+    /// The result of [`Query::Since`], in key order.
     Since(Vec<Line>),
-    /// To [`Query::Since`], when there is too much: nothing that is missing is below this.
+    /// The result of [`Query::Since`] if too much was missed. Nothing before this key is missing.
     TooFar(Key),
-    /// To [`Query::Waiting`], by key. Then the rooms from which lines were left out, each with a key that none of these
-    /// lines is below.
+    /// The result of [`Query::Waiting`] in key order, and the rooms with omitted entries, each with
+    /// a lower bound of their keys.
     Waiting(Vec<Line>, Vec<(RoomId, Key)>),
-    /// To [`Query::Message`].
+    /// The result of [`Query::Message`].
     Message(Option<Line>),
-    /// To [`Query::Count`]: how far it is now.
+    /// The progress after a [`Query::Count`].
     Counted(Count),
-    /// To [`Query::Scrub`].
+    /// The result of [`Query::Scrub`].
     Scrubbed(scrub::Piece),
-    /// The disk could not read: damage, told in words.
+    /// The read failed. Carries a description of the damage.
     Failed(String),
 }

@@ -1,12 +1,14 @@
-//! Shared state: every register has one rule, and the rule is a join.
+//! Replicated state as registers, each merged by a join.
 //!
-//! An event is authorised once, where it is accepted; replicas never judge it again. What is left
-//! is [`Register::merge`]: commutative, associative and idempotent, so that any order of arrival
-//! and any repetition give one result (a state-based CRDT: Shapiro et al., 2011). Last-writer
-//! registers keep the largest [`Key`], a room's founder is the smallest, marks are joined vectors.
+//! An event is authorized once, by the server that accepts it. Replicas never check it again and
+//! only apply [`Register::merge`]. That is commutative, associative and idempotent, so any order of
+//! arrival and any repetition give the same result (a state-based CRDT: Shapiro et al., 2011).
+//! Last-writer-wins registers keep the largest [`Key`], a room's founder is the smallest, and read
+//! markers are joined vectors.
 //!
-//! Registers lie on disks by their numbers, and none is ever added: older programs would take it for damage, and disks
-//! that have the events already would lack it. What features keep is a [`Register::Feature`].
+//! Registers are stored by number, and none may be added: older programs would treat it as damage,
+//! and disks that already have the events would lack it. Features store their data in
+//! [`Register::Feature`].
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +19,7 @@ use crate::types::vector::Vector;
 
 macro_rules! registers {
     ($($(#[$doc:meta])* $number:literal $name:ident($($of:ty),*) { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
-        /// Which register.
+        /// Identifies a register.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         pub enum RegisterKey {
             $($(#[$doc])* $name($($of),*),)*
@@ -30,13 +32,13 @@ macro_rules! registers {
         }
 
         impl Register {
-            /// Whether it is the value of such a register.
+            /// Whether this value has the type of the register `key`.
             pub const fn is_of(&self, key: &RegisterKey) -> bool {
                 matches!((key, self), $((RegisterKey::$name(..), Self::$name { .. }))|*)
             }
         }
 
-        // What is written for a variant is its place among the others.
+        // A variant is serialized as its index.
         const _: () = {
             enum Place { $($name,)* }
             $(assert!(Place::$name as usize == $number, "a register keeps its number");)*
@@ -49,88 +51,89 @@ macro_rules! registers {
 }
 
 registers! {
-    /// That a room exists. The smallest key wins.
+    /// A room's creation. The smallest key wins.
     0 Room(RoomId) {
-        /// Of the founding event.
+        /// The key of the creating event.
         key: Key,
-        /// Its actor.
+        /// The room's creator.
         founder: AccountId,
-        /// As the founder wrote it.
+        /// The name as the creator spelled it.
         name: String,
     }
     /// A room's topic. The largest key wins.
     1 Topic(RoomId) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
-        /// May be empty.
+        /// The topic, which may be empty.
         text: String,
     }
     /// Whether an account is in a room. The largest key wins.
     2 Member(RoomId, AccountId) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
-        /// In or out.
+        /// The membership state.
         state: Membership,
     }
-    /// An account's rank in a room. The largest key wins.
+    /// An account's role in a room. The largest key wins.
     3 Role(RoomId, AccountId) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
-        /// Op or member.
+        /// Moderator or member.
         rank: Rank,
     }
     /// An account's name. The largest key wins.
     4 Nick(AccountId) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
-        /// The name asked for.
+        /// The requested name.
         nick: String,
     }
-    /// What an account has read of a room. The least upper bound.
+    /// What an account has read in a room. Merged as the least upper bound.
     5 Mark(RoomId, AccountId) {
         /// What was read.
         seen: Vector,
     }
-    /// Whose direct messages a room holds. Always the same two: the room's id is made from them.
+    /// The two parties of a direct conversation. They never change, since the room's id is derived
+    /// from them.
     6 Direct(RoomId) {
         /// The lesser account.
         low: AccountId,
         /// The greater account.
         high: AccountId,
     }
-    /// Whose log it is. Written once, by the log's first event.
+    /// The server that owns a log. Written once, by the log's first event.
     7 Log(Log) {
         /// The disk.
         server: ServerId,
-        /// Its slot.
+        /// The server's name.
         slot: Slot,
         /// Its certificate's generation.
         generation: Generation,
-        /// The run before.
+        /// The previous run.
         prev: Option<(Origin, u64)>,
     }
-    /// How long a room's messages are kept. The largest key wins.
+    /// A room's retention policy. The largest key wins.
     8 Keep(RoomId) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
         /// The policy.
         keep: Retention,
     }
-    /// Up to where they are gone. The highest wins.
+    /// A room's retention cutoff. The highest wins.
     9 Floor(RoomId) {
-        /// Messages of ids up to this unix millisecond are gone.
+        /// Messages with ids up to this Unix millisecond have expired.
         ms: u64,
-        /// Of the event that says so (of several, the smallest).
+        /// The smallest key of an event that set this cutoff.
         key: Key,
     }
-    /// What a feature keeps in a room: the feature's number, the room, and what it is about. The largest key wins, or
-    /// the smallest: the value says which.
+    /// A feature's value, identified by feature number, room and subject. The value specifies
+    /// whether the largest or the smallest key wins.
     10 Feature(u16, RoomId, u128) {
-        /// Of the write.
+        /// The key of the write.
         key: Key,
-        /// Which of two writes counts.
+        /// Which of two writes wins.
         merge: Merge,
-        /// As the feature wrote it.
+        /// The feature's encoded value.
         #[serde(with = "serde_bytes")]
         value: Vec<u8>,
         /// Who wrote it.
@@ -141,22 +144,22 @@ registers! {
 /// Whether an account is in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Membership {
-    /// In.
+    /// It is a member.
     Joined,
-    /// Left by itself.
+    /// It left voluntarily.
     Left,
-    /// Put out.
+    /// It was kicked.
     Kicked {
-        /// The kicker's name then.
+        /// The kicker's name at the time.
         by: String,
-        /// May be empty.
+        /// The reason, which may be empty.
         reason: String,
     },
 }
 
 impl Register {
-    /// The event that alone makes the value, and that another write of the register may beat; `None`
-    /// where values are joined, or written once.
+    /// The event that determines the value and that another write may supersede. `None` for
+    /// registers that are joined or written once.
     pub const fn winner(&self) -> Option<Key> {
         match self {
             Self::Room { key, .. }
@@ -171,7 +174,7 @@ impl Register {
         }
     }
 
-    /// Takes in another value of the same register; tells whether this one changed.
+    /// Merges another value of the same register and returns whether this one changed.
     pub fn merge(&mut self, other: &Self) -> bool {
         let wins = match (&mut *self, other) {
             (Self::Mark { seen }, Self::Mark { seen: more }) => {
@@ -194,11 +197,12 @@ impl Register {
             ) => match (merge, new_merge) {
                 (Merge::Last, Merge::Last) => new > key,
                 (Merge::First, Merge::First) => new < key,
-                // A feature says the same each time. Should it not, whoever was first keeps it.
+                // A feature always uses the same merge rule. If it does not, first-writer-wins
+                // takes precedence.
                 (Merge::Last, Merge::First) => true,
                 (Merge::First, Merge::Last) => false,
             },
-            // Written once, or values of two different registers: keep what is here.
+            // A write-once register, or values of different registers: keep the current value.
             _ => false,
         };
         if wins {
@@ -208,7 +212,7 @@ impl Register {
     }
 }
 
-/// The register that an event writes, and what it writes; `None` for messages and unknown kinds.
+/// The register that an event writes, and the value. `None` for messages and unknown kinds.
 pub fn write_of(log: Log, event: &Event) -> Option<(RegisterKey, Register)> {
     if event.kind == Msg::KIND {
         return None; // most are; read no further
@@ -277,7 +281,7 @@ mod tests {
         })
     }
 
-    /// One of each, in the order of their numbers on disks.
+    /// One key of each register, in the order of their numbers on disk.
     fn keys() -> [RegisterKey; 11] {
         let (room, account, log) = (RoomId::new(1), AccountId::new(2), Log::of(Origin::new(3)));
         [
@@ -295,7 +299,7 @@ mod tests {
         ]
     }
 
-    /// The same of their values.
+    /// One value of each register, in the same order.
     fn values_of_each() -> [Register; 11] {
         let account = AccountId::new(2);
         let key = Key { hlc: Hlc::default(), origin: Origin::new(3), seq: 1 };
@@ -328,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_of_the_registers_of_its_kind_alone() {
+    fn value_matches_only_keys_of_its_kind() {
         let values = values_of_each();
         for (nth, key) in keys().iter().enumerate() {
             let of: Vec<usize> = (0..values.len()).filter(|n| values[*n].is_of(key)).collect();
@@ -369,7 +373,7 @@ mod tests {
             Box::new(floor),
             Box::new(feature(|_| Merge::Last)),
             Box::new(feature(|_| Merge::First)),
-            // As if the servers were at odds about it.
+            // As if the servers disagreed about the merge rule.
             Box::new(feature(|key| if key.seq == 1 { Merge::First } else { Merge::Last })),
         ];
         (0..make.len(), prop::collection::vec(key(), 1..6))
@@ -386,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_floors_the_higher_counts_and_of_equal_ones_the_earlier_word() {
+    fn higher_cutoff_wins_and_ties_go_to_earlier_key() {
         let key = |seq| Key { hlc: Hlc::from_bits(seq), origin: Origin::new(1), seq };
         let floor = |ms, seq| Register::Floor { ms, key: key(seq) };
         let merged = |mut one: Register, two: Register| {
@@ -400,7 +404,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_says_itself_whether_the_first_or_the_last_counts() {
+    fn change_chooses_first_or_last_writer_wins() {
         let write = |seq, merge| {
             let change = Change { nick: "ann".into(), feature: 7, about: 8, merge, value: vec![9] };
             let event = Event {
@@ -427,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn no_event_says_anything_that_servers_in_use_cannot_apply() {
+    fn no_event_kind_is_added_that_released_servers_ignore() {
         let log = Log::of(Origin::new(1));
         let mut event = Event {
             seq: 1,
@@ -437,7 +441,8 @@ mod tests {
             actor: AccountId::new(2),
             mid: crate::types::id::Mid::new(3),
             kind: Change::KIND,
-            // Empty texts, first variants: a body of any kind but a boot, which names a server.
+            // Empty strings and first variants: a valid body of every kind except boot, which needs
+            // a server name.
             body: vec![0; 100],
         };
         let merges = [0, 1, 2].map(|merge| {
@@ -467,7 +472,7 @@ mod tests {
         }
 
         #[test]
-        fn merge_says_whether_it_changed_something(values in values()) {
+        fn merge_reports_whether_it_changed(values in values()) {
             let mut sum = values[0].clone();
             for value in &values[1..] {
                 let before = sum.clone();

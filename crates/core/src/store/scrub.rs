@@ -1,11 +1,12 @@
-//! Reading everything again: the logs against their chains, the timelines against their sums.
+//! Scrubbing: verifies the logs against their hash chains and the timelines against their
+//! checksums.
 //!
-//! Bit rot shows only where it is read. A scrub goes over the whole disk in pieces of bounded work,
-//! so that it runs beside everything else; each piece is one [`crate::store::Query`].
+//! Bit rot shows only when data is read. A scrub reads the whole disk in bounded steps, so that it
+//! does not block other work. Each step is one [`crate::store::Query`].
 //!
-//! A timeline changes while it is read in pieces. From the oldest line to the newest, what comes
-//! meanwhile mostly comes where the scrub has yet to be, and is in the sum that the last piece finds
-//! too. Whoever asks knows what came elsewhere, and counts such a room again ([`Miscount`]).
+//! A timeline changes while it is scrubbed. Since the scan goes from oldest to newest, most new
+//! entries land ahead of it and are also in the checksum that the last step reads. The caller knows
+//! about entries that landed elsewhere, and rescans such a room ([`ChecksumMismatch`]).
 
 use std::sync::Arc;
 
@@ -16,72 +17,72 @@ use crate::types::id::{Log, RoomId};
 use crate::types::time::Key;
 use crate::types::vector::Vector;
 
-/// The most bytes of events read in one piece, not counting its last event.
+/// The maximum bytes of events read in one step, not counting its last event.
 pub const PIECE_BYTES: usize = 256 * 1024;
-/// The most places of a timeline looked up in one piece.
+/// The maximum number of timeline keys looked up in one step.
 pub const PIECE_PLACES: usize = 1024;
 
-/// Where a scrub is.
+/// The position of a scrub.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum At {
-    /// Before that event of a log, with the chain before it.
+    /// Before this event of a log, with the preceding chain value.
     Log(Log, u64, u64),
     /// In a timeline.
     Room(RoomAt),
 }
 
-/// Where in a timeline a scrub is.
+/// The position of a scrub within a timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct RoomAt {
-    /// Which room.
+    /// The room.
     pub room: RoomId,
-    /// The last line that was read.
+    /// The last entry read.
     pub after: Key,
-    /// What was read.
+    /// The checksum of the entries read.
     pub found: Sum,
 }
 
 impl RoomAt {
-    /// Before the first line.
+    /// The position before a room's first entry.
     pub fn begin(room: RoomId) -> Self {
         Self { room, after: Key::MIN, found: Sum::default() }
     }
 }
 
-/// What a piece found.
+/// The result of one step.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Piece {
-    /// Where to go on; `None`: everything was read.
+    /// Where to resume, or `None` if the scrub is complete.
     pub next: Option<At>,
-    /// Events read and found right.
+    /// How many events were verified.
     pub events: u64,
-    /// What is wrong, in words; the scrub ends there.
+    /// A description of the damage found, which ends the scrub.
     pub damage: Option<String>,
-    /// A room is over, and its lines are not those of its sum.
+    /// Set if a room was completed and its entries do not match its checksum.
     pub miscount: Option<Miscount>,
 }
 
-/// The lines of a room are not those of its sum: damage, unless lines came or went since they were
-/// read.
+/// A room's entries do not match its checksum. This is damage unless entries were added or removed
+/// during the scan.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Miscount {
-    /// Which room.
+    /// The room.
     pub room: RoomId,
-    /// Its last line.
+    /// Its last entry.
     pub last: Key,
-    /// What is wrong, in words.
+    /// A description of the mismatch.
     pub why: String,
 }
 
 impl Piece {
-    /// What is wrong if nothing was written since the scrub began.
+    /// The problem found, assuming that nothing was written since the scrub started.
     pub fn wrong(&self) -> Option<&str> {
         let miscount = self.miscount.as_ref().map(|miscount| &miscount.why);
         self.damage.as_ref().or(miscount).map(String::as_str)
     }
 }
 
-/// Where a scrub of what `within` covers begins.
+/// The starting position for a scrub of the events in `within`.
 pub fn start(within: &Vector, rooms: &[RoomId]) -> Option<At> {
     let log = within.iter().find(|(_, upto)| *upto > 0);
     log.map(|(log, _)| At::Log(log, 1, CHAIN_START)).or_else(|| first_room(rooms))
@@ -91,10 +92,10 @@ fn first_room(rooms: &[RoomId]) -> Option<At> {
     rooms.first().map(|room| At::Room(RoomAt::begin(*room)))
 }
 
-/// Reads the piece at `at`. `rooms` are all rooms with messages, ascending.
+/// Runs the step at `at`. `rooms` lists all rooms with messages in ascending order.
 ///
 /// # Errors
-/// The disk's: damage that it notices itself.
+/// Damage that the disk itself detects.
 pub fn piece<V: View>(
     view: &V,
     at: &At,

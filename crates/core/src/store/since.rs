@@ -1,19 +1,20 @@
-//! How new a server must be for what features keep.
+//! The server version that each feature's data requires.
 
 use crate::wire::frame::CHANGES_FROM;
 
-/// Features that keep something, each with the minor version from which on servers obey it.
+/// The features that store data, each with the first minor version that enforces it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Since(pub &'static [(u16, u16)]);
 
 impl Since {
-    /// The version from which on servers obey what a feature keeps; `None`: this program does not.
+    /// The first version that enforces a feature's data, or `None` if this program does not know
+    /// the feature.
     pub fn obeyed(self, feature: u16) -> Option<u16> {
         self.0.iter().find(|(known, _)| *known == feature).map(|(_, since)| *since)
     }
 
-    /// The version that whoever is given this must have. What is newer than this program is known to be a
-    /// change, and no more.
+    /// The version that a server needs to receive a feature's data. For an unknown feature, support
+    /// for changes is enough.
     pub fn needed(self, feature: u16) -> u16 {
         self.obeyed(feature).unwrap_or(CHANGES_FROM)
     }

@@ -1,5 +1,5 @@
-//! How much a query may find and look at, whatever a client says that it has; writes and whole reads
-//! are tested in the files beside this.
+//! Limits on what a query may scan and return, whatever cursor a client claims. Writes and complete
+//! reads are tested in the submodules.
 
 mod count;
 mod disk;
@@ -18,11 +18,11 @@ use crate::wire::session::Line;
 
 const LOG: Log = Log::of(Origin::new(1));
 
-/// A disk with one log, and what was looked at.
+/// A disk with one log that counts its reads.
 #[derive(Default)]
 struct Shelf(Disk, Looked);
 
-/// How many events were looked at, and their bytes, in how many goes.
+/// The number of reads, and the events and bytes that they returned.
 #[derive(Default)]
 struct Looked {
     goes: Cell<usize>,
@@ -69,7 +69,7 @@ impl Shelf {
 }
 
 #[test]
-fn a_cursor_beyond_all_there_is_misses_nothing() {
+fn cursor_beyond_the_end_misses_nothing() {
     let mut shelf = Shelf::default();
     shelf.say(1, 10);
     for cursor in [1, 2, u64::MAX - 1, u64::MAX] {
@@ -77,10 +77,10 @@ fn a_cursor_beyond_all_there_is_misses_nothing() {
     }
 }
 
-/// Places that are too new for this server's disk use up a look at the timeline: the next look then
-/// brings more than the page has room for.
+/// Keys that are not durable yet use up one scan of the timeline, so the next scan returns more
+/// than fits in the page.
 #[test]
-fn a_page_that_has_no_room_for_what_is_there_says_that_there_is_more() {
+fn full_page_reports_more() {
     let mut shelf = Shelf::default();
     for _ in 0..60 {
         shelf.say(1, 10);
@@ -99,7 +99,7 @@ fn a_page_that_has_no_room_for_what_is_there_says_that_there_is_more() {
 }
 
 #[test]
-fn more_than_fits_is_told_by_where_it_begins() {
+fn oversized_replay_returns_its_start() {
     let mut shelf = Shelf::default();
     let keys: Vec<Key> = (0..10).map(|_| shelf.say(1, 1000)).collect();
     assert!(matches!(shelf.since(0, 20_000), Rows::Since(lines) if lines.len() == 10));
@@ -107,7 +107,7 @@ fn more_than_fits_is_told_by_where_it_begins() {
 }
 
 #[test]
-fn what_a_client_missed_is_read_in_goes_of_256_kib() {
+fn missed_events_are_read_in_256_kib_chunks() {
     let mut shelf = Shelf::default();
     for _ in 0..80 {
         shelf.say(1, 16_000);
@@ -131,7 +131,7 @@ fn waiting(shelf: &Shelf, rooms: u128, bytes_max: usize) -> (Vec<Line>, Vec<(Roo
 }
 
 #[test]
-fn waiting_messages_fit_a_budget_of_which_each_conversation_has_a_share() {
+fn unread_messages_share_a_byte_budget() {
     let mut shelf = Shelf::default();
     let mut keys: BTreeMap<u128, Vec<Key>> = BTreeMap::new();
     for n in 0..300 {
@@ -152,7 +152,7 @@ fn waiting_messages_fit_a_budget_of_which_each_conversation_has_a_share() {
 }
 
 #[test]
-fn waiting_messages_that_fit_are_all_told() {
+fn unread_messages_within_budget_are_all_returned() {
     let mut shelf = Shelf::default();
     let keys: Vec<Key> = (0..6).map(|n| shelf.say(1 + n % 3, 100)).collect();
     let (lines, cut) = waiting(&shelf, 3, 1 << 20);
@@ -160,7 +160,7 @@ fn waiting_messages_that_fit_are_all_told() {
     assert_eq!(cut, []);
 }
 
-/// Reads the next piece of a room again.
+/// Runs the next scrub step of a room.
 fn piece(shelf: &Shelf, at: scrub::RoomAt) -> scrub::Piece {
     let (within, rooms) = (shelf.0.within(), Arc::new([at.room]));
     let query = Query::Scrub { at: scrub::At::Room(at), within, rooms };
@@ -168,8 +168,8 @@ fn piece(shelf: &Shelf, at: scrub::RoomAt) -> scrub::Piece {
     piece
 }
 
-/// Reads a room again, in pieces of which none looks at more than it may; what is wrong, and how many
-/// pieces it took.
+/// Scrubs a room and asserts that each step is bounded. Returns any problem and the number of
+/// steps.
 fn scrubbed(shelf: &Shelf, room: RoomId) -> (Option<String>, usize) {
     let mut at = scrub::RoomAt::begin(room);
     for pieces in 1.. {
@@ -187,13 +187,13 @@ fn scrubbed(shelf: &Shelf, room: RoomId) -> (Option<String>, usize) {
 }
 
 #[test]
-fn a_room_is_verified_in_pieces_of_bounded_work() {
+fn room_is_verified_in_bounded_steps() {
     for (lines, bytes, pieces) in [(0, 0, 1), (1023, 10, 1), (1024, 10, 2), (40, 16_384, 3)] {
         let mut shelf = Shelf::default();
         let keys: Vec<Key> = (0..lines).map(|_| shelf.say(1, bytes)).collect();
         assert_eq!(scrubbed(&shelf, RoomId::new(1)), (None, pieces), "{lines} lines");
 
-        // Up to the last line others were read than are counted.
+        // The entries read up to the last one differ from those in the checksum.
         let Some(after) = keys.last().copied() else { continue };
         let found = Sum { messages: 1, digest: 1 };
         let piece = piece(&shelf, scrub::RoomAt { room: RoomId::new(1), after, found });

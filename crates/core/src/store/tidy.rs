@@ -1,26 +1,26 @@
-//! Erasing register writes that lost.
+//! Compaction: erases superseded register writes.
 //!
-//! Members come and go and topics change, and only the last write of a register counts: the others
-//! are found as they lose ([`Row::Lost`]) and become stubs in steps of bounded work. A write goes
-//! only once the one that beat it is on a majority of disks: before, the winner's one disk could be
-//! lost, and the register be empty where the loser was erased and old where it was not. Winners are
-//! never erased. No timeline shows register writes, so none changes.
+//! Members come and go and topics change, but only a register's last write counts. The others are
+//! recorded when they are superseded ([`Row::Superseded`]) and turned into stubs in bounded steps.
+//! A write is erased only once its winner is on a majority of disks. Otherwise the winner's only
+//! disk could be lost, leaving the register empty on some servers and old on others. Winners are
+//! never erased. Timelines do not show register writes, so none changes.
 
 use super::plan::{Plan, void};
 use super::{Row, Tidied, Tidy, View};
 use crate::bugs::bug;
 use crate::types::event::VOID;
 
-/// Writes that one step looks at.
+/// How many writes one step scans.
 const TIDY_STEP: usize = 256;
 
 impl<V: View> Plan<'_, V> {
-    /// Erases a few writes that lost to what is on a majority of disks by now.
+    /// Erases some writes whose winners are now replicated.
     pub(super) fn tidy(&mut self, tidy: &Tidy) -> Result<Tidied, V::Error> {
         let found = self.view.lost(tidy.after, TIDY_STEP)?;
         let last = found.last().map(|(key, _)| *key).filter(|_| found.len() == TIDY_STEP);
         for (key, register) in found {
-            // The winner of now need not be the write that it lost to, but beat that one.
+            // The current winner may have superseded the write that superseded this one.
             let winner = self.view.register(&register)?.and_then(|held| held.winner());
             let beaten = winner.filter(|winner| *winner != key);
             let safe = beaten.is_some_and(|winner| tidy.replicated.covers(winner.event()));

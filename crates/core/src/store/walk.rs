@@ -1,6 +1,6 @@
-//! Going through a log from its first event: each is held against the chain before it.
+//! Reads a log from its first event and verifies each against the hash chain.
 //!
-//! Whoever reads whole logs does it this way: a scrub, a mend, a backup and its check.
+//! Everything that reads whole logs uses this: scrubbing, repair, backup and backup verification.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use super::Entry;
 use crate::types::event::{CHAIN_START, Event};
 use crate::types::id::Log;
 
-/// How far somebody has gone through a log.
+/// A position in a log, with the hash chain up to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Walk {
     /// The number of the next event.
@@ -21,19 +21,21 @@ impl Walk {
     /// Before the first event.
     pub const START: Self = Self { next: 1, chain: CHAIN_START };
 
-    /// Behind that event; `None` if it is not the next.
+    /// The position after `event`, or `None` if it is not the next one.
     fn after(self, event: &Event) -> Option<Self> {
         let is_next = event.seq == self.next;
         is_next.then(|| Self { next: self.next + 1, chain: event.chain(self.chain) })
     }
 
-    /// Goes past the next event, and tells the chain at it; `None` if this is another one.
+    /// Advances past the next event and returns it with its chain value. Returns `None` for any
+    /// other event.
     pub fn follow(&mut self, log: Log, event: Arc<Event>) -> Option<Entry> {
         *self = self.after(&event)?;
         Some(Entry { log, event, chain: self.chain })
     }
 
-    /// Goes past the next event if this is what was written there; tells whether it is.
+    /// Advances past the next entry if its number and chain value are correct, and returns whether
+    /// they are.
     pub fn pass(&mut self, entry: &Entry) -> bool {
         let after = self.after(&entry.event).filter(|after| after.chain == entry.chain);
         *self = after.unwrap_or(*self);
@@ -61,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_walk_passes_each_event_in_its_turn_and_nothing_that_was_not_written() {
+    fn verifier_accepts_only_intact_entries_in_order() {
         let (log, mut written) = (Log::of(Origin::new(9)), Walk::START);
         assert_eq!(written.follow(log, event(2)), None);
         let entries = [1, 2].map(|seq| written.follow(log, event(seq)).unwrap());

@@ -1,10 +1,9 @@
-//! Files that people write. Some editors, and the shell of Windows, put a mark in front that says how the text is
-//! encoded.
+//! Decodes hand-written text files. Some editors, and the Windows shell, prepend a byte order mark.
 
-/// The text in a file, in UTF-8 or, with its mark, UTF-16; a mark is no part of it.
+/// Decodes a file as UTF-8, or as UTF-16 if it has a byte order mark. The mark is removed.
 ///
 /// # Errors
-/// It is no such text: in which line, and what to do.
+/// The file has another encoding. The message gives the line and what to do.
 pub fn text_of(bytes: Vec<u8>) -> Result<String, String> {
     let text = match *bytes.as_slice() {
         [0xef, 0xbb, 0xbf, ref rest @ ..] => String::from_utf8(rest.to_vec()),
@@ -13,7 +12,7 @@ pub fn text_of(bytes: Vec<u8>) -> Result<String, String> {
         _ => String::from_utf8(bytes),
     };
     let (text, wrong_from) = match text {
-        // Nobody writes this character: it is UTF-16 without its mark.
+        // Nobody types a NUL: this is UTF-16 without a byte order mark.
         Ok(text) => match text.find('\0') {
             None => return Ok(text),
             Some(at) => (text.into_bytes(), at),
@@ -41,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_read_whatever_mark_an_editor_puts_in_front() {
+    fn byte_order_marks_are_handled() {
         let text = "name = \"s1\" # für uns\r\n";
         let utf16 = |unit: fn(u16) -> [u8; 2]| {
             let marked = format!("\u{feff}{text}");
@@ -59,7 +58,7 @@ mod tests {
     }
 
     #[test]
-    fn another_encoding_is_told_with_its_line_and_the_right_one() {
+    fn wrong_encoding_is_reported_with_its_line() {
         let latin = b"# a\n# f\xfcr uns\n".to_vec();
         let unmarked: Vec<u8> = "# a\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
         for (file, line) in [(latin, "line 2"), (unmarked, "line 1")] {

@@ -1,16 +1,16 @@
-//! What is kept for ever: an event of a log, and the chain over a log's events.
+//! Log events, which are stored permanently, and the hash chain over them.
 //!
-//! The header of an event is understood by every version; the body is opaque bytes under a `kind`
-//! number, so that a server stores, acknowledges and forwards kinds that it does not know.
+//! Every version understands an event's header. The body is opaque bytes with a `kind` number, so a
+//! server can store, acknowledge and forward kinds that it does not know.
 //!
-//! All the same, no kind is ever added. A server works out what an event says when it writes it to its disk, and never
-//! again. So a disk that got the event from a program without the kind would lack that for ever, and servers would show
-//! different things. What is new is a [`Change`]: every server keeps its value, whether it knows the feature or not,
-//! and so has it after an upgrade.
+//! Even so, no kind may be added. A server interprets an event only once, when it writes it to
+//! disk. A disk that received the event under a program without that kind would lack its effect
+//! forever, and servers would diverge. New data is a [`Change`]: every server stores its value
+//! whether or not it knows the feature, and so has it after an upgrade.
 //!
-//! - `body.rs`: what an event says
-//! - `change.rs`: what it changes, if a feature says how
-//! - `room.rs`: how long a room's messages are kept, and who looks after it
+//! - `body.rs`: event bodies
+//! - `change.rs`: changes defined by features
+//! - `room.rs`: a room's retention policy and roles
 
 mod body;
 mod change;
@@ -26,9 +26,9 @@ pub use body::*;
 pub use change::{Change, Merge};
 pub use room::{KEEP_MESSAGES_MAX, Rank, Retention};
 
-/// The kind of an event whose content is not kept: see [`Event::void`].
+/// The kind of an erased event. See [`Event::void`].
 pub const VOID: u16 = 0;
-/// Most events have no more bytes than this: they are hashed without an allocation, and written only once.
+/// Most events fit in this many bytes. They are serialized once and hashed without an allocation.
 const USUAL_BYTES: usize = 512;
 /// What an event costs on the wire besides its body, rounded up.
 pub const EVENT_OVERHEAD_BYTES: usize = 80;
@@ -38,17 +38,18 @@ pub const EVENT_OVERHEAD_BYTES: usize = 80;
 pub struct Event {
     /// Position in its log, from 1, without holes.
     pub seq: u64,
-    /// Where it stands in its room's timeline; rises strictly within a log.
+    /// Its position in its room's timeline. Strictly increasing within a log.
     pub hlc: Hlc,
-    /// When it was accepted, by the accepting server's wall clock: shown, never compared.
+    /// When it was accepted, by the accepting server's wall clock. Used for display, never for
+    /// ordering.
     pub wall_ms: u64,
-    /// Where.
+    /// The room.
     pub room: RoomId,
-    /// Who.
+    /// The account that caused it.
     pub actor: AccountId,
-    /// The client's name for it.
+    /// The id that the client gave it.
     pub mid: Mid,
-    /// What the body is; see [`Body`].
+    /// The type of the body. See [`Body`].
     pub kind: u16,
     /// The encoded [`Body`].
     #[serde(with = "serde_bytes")]
@@ -56,23 +57,23 @@ pub struct Event {
 }
 
 impl Event {
-    /// Its place in the timeline, given whose log it is of.
+    /// Its timeline key, given the origin of its log.
     pub const fn key(&self, origin: Origin) -> Key {
         Key { hlc: self.hlc, origin, seq: self.seq }
     }
 
-    /// Its name, given its log.
+    /// Its id, given its log.
     pub const fn id(&self, log: Log) -> EventId {
         EventId { log, seq: self.seq }
     }
 
-    /// Bytes it counts for in queues and frames.
+    /// Its size for flow control in queues and frames, in bytes.
     pub fn cost(&self) -> usize {
         self.body.len() + EVENT_OVERHEAD_BYTES
     }
 
-    /// What is left of an event whose content is not kept: its number, its stamp, and its hash in
-    /// place of the body, so that the chain can still be checked.
+    /// The stub of an erased event: its number, its timestamp, and its hash in place of the body,
+    /// so that the chain can still be verified.
     #[must_use]
     pub fn void(&self) -> Self {
         Self {
@@ -87,7 +88,7 @@ impl Event {
         }
     }
 
-    /// 32 bytes over the whole event, also once it is void.
+    /// A 32-byte hash of the whole event, which erasing preserves.
     fn hash(&self) -> [u8; 32] {
         if self.kind == VOID
             && let Ok(hash) = self.body.as_slice().try_into()
@@ -101,12 +102,12 @@ impl Event {
         }
     }
 
-    /// What the body says; `None` for a kind this version does not know or bytes it cannot read.
+    /// Decodes the body. Returns `None` for an unknown kind or malformed bytes.
     pub fn body(&self) -> Option<Body> {
         Body::decode(self.kind, &self.body)
     }
 
-    /// What a message says behind the fields of its body; nothing of any other kind.
+    /// The optional trailing fields of a message. Empty for other kinds.
     pub fn besides(&self) -> Besides {
         let rest = match self.kind {
             Msg::KIND => {
@@ -116,13 +117,13 @@ impl Event {
             _ => return Besides::default(),
         };
         match rest {
-            // Most messages end there.
+            // Most messages have no trailing fields.
             Ok([]) | Err(_) => Besides::default(),
             Ok(rest) => Besides::decode(rest),
         }
     }
 
-    /// What it changes; `None` for any other kind, or bytes that are no such body.
+    /// Decodes a feature's change. Returns `None` for other kinds or malformed bytes.
     pub fn change(&self) -> Option<Change> {
         if self.kind != Change::KIND {
             return None;
@@ -130,8 +131,8 @@ impl Event {
         postcard::from_bytes(&self.body).ok()
     }
 
-    /// The chain at this event: 8 bytes over the chain before it and the whole event, so that equal
-    /// prefixes of a log can be told by one number.
+    /// The hash chain at this event: 8 bytes over the previous value and the whole event, so that
+    /// log prefixes can be compared by one number.
     pub fn chain(&self, previous: u64) -> u64 {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&previous.to_be_bytes());
@@ -150,24 +151,24 @@ pub(crate) fn first_eight(hash: &blake3::Hash) -> u64 {
 /// The identity of a message: the same for all its aliases. A change has one, too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Identity {
-    /// Where it was said.
+    /// The room that it was sent to.
     pub room: RoomId,
-    /// By whom.
+    /// The sender.
     pub account: AccountId,
-    /// Under what name.
+    /// The id that the sender gave it.
     pub mid: Mid,
 }
 
-/// Where changes are known by their names, whatever they are about. No room has that id.
+/// The pseudo-room under which all changes are indexed. No real room has this id.
 const CHANGES: RoomId = RoomId::new(u128::MAX);
 
 impl Identity {
-    /// That of a change. A message may have the same name.
+    /// The identity of a change. A message may have the same `mid`.
     pub const fn of_change(account: AccountId, mid: Mid) -> Self {
         Self { room: CHANGES, account, mid }
     }
 
-    /// Whether it is that of a change.
+    /// Whether this identifies a change.
     pub const fn is_of_change(&self) -> bool {
         self.room.bits() == CHANGES.bits()
     }
@@ -183,7 +184,7 @@ impl Event {
         })
     }
 
-    /// By what it is known when a program asks for it again, if it is a change that programs ask for.
+    /// The identity by which a retry is recognized, if this is a change that clients request.
     pub fn asked_as(&self) -> Option<Identity> {
         let is_change = matches!(
             self.kind,
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chain_tells_every_event_and_every_order_apart() {
+    fn chain_distinguishes_events_and_orders() {
         let chain = |events: &[Event]| events.iter().fold(CHAIN_START, |c, event| event.chain(c));
         let (one, two) = (event(1), event(2));
         let other = Event { body: b"hallo".to_vec(), ..event(1) };
@@ -237,13 +238,13 @@ mod tests {
         ];
         let different: std::collections::BTreeSet<u64> = all.into_iter().collect();
         assert_eq!(different.len(), all.len());
-        // Eight bytes of it, all of them used.
+        // All eight bytes are used.
         let used = all.iter().fold(0, |bits, chain| bits | chain);
         assert_eq!(used.to_be_bytes().iter().filter(|byte| **byte == 0).count(), 0);
     }
 
     #[test]
-    fn a_void_event_keeps_its_place_in_the_chain_and_nothing_else() {
+    fn void_event_preserves_only_the_chain() {
         let void = event(1).void();
         assert_eq!((void.kind, void.room, void.actor), (VOID, RoomId::new(0), AccountId::new(0)));
         assert_eq!((void.wall_ms, void.mid, void.hlc), (0, Mid::new(0), Hlc::at_ms(5)));

@@ -1,12 +1,12 @@
-//! Bytes in hexadecimal digits.
+//! Hexadecimal encoding.
 
-/// Two digits for each byte.
+/// Encodes bytes as two lowercase digits each.
 pub fn encode(bytes: &[u8]) -> String {
     let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
     digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
 }
 
-/// The bytes, from digits in either case; `None` if the text is anything else.
+/// Decodes digits in either case. Returns `None` for invalid input.
 pub fn decode(text: &str) -> Option<Vec<u8>> {
     let digit = |byte: u8| char::from(byte).to_digit(16);
     let (pairs, odd) = text.as_bytes().as_chunks::<2>();
@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_are_read_as_they_were_written_and_in_either_case() {
+    fn round_trips_in_either_case() {
         let bytes = [0, 0x1f, 0xa5, 0xff];
         assert_eq!(encode(&bytes), "001fa5ff");
         for text in ["001fa5ff", "001FA5fF"] {

@@ -1,8 +1,8 @@
-//! Names of things: who made an event, who said a line, where it was said.
+//! Identifiers for clusters, servers, runs, accounts, rooms, messages and events.
 //!
-//! Every id is a newtype over 128 bits, written as 16 bytes on wire and disk and as a UUID for
-//! people. Which ids survive a restart matters: a reused name would let two contents share it
-//! (Jepsen's and corrosion's sequence-number bugs), so the doc of each says so.
+//! Every id is a newtype over 128 bits, encoded as 16 bytes on the wire and on disk and displayed
+//! as a UUID. Each documents whether it survives a restart, because a reused id would let two
+//! different contents share it (the sequence-number bugs found by Jepsen and in corrosion).
 
 use std::fmt;
 use std::str::FromStr;
@@ -77,20 +77,21 @@ macro_rules! id128 {
 }
 
 id128! {
-    /// A cluster: made once with its certificate authority.
+    /// A cluster. Generated once, together with its certificate authority.
     ClusterId
 }
 id128! {
-    /// A server's disk: random, made with the data folder. A wiped or restored server gets a new one.
+    /// A server's disk. Generated randomly with the data folder, so a wiped or restored server gets
+    /// a new one.
     ServerId
 }
 id128! {
-    /// One run of a server (UUIDv7): new, and fsynced, at **every** process start. It never
-    /// survives a restart, so a lost disk tail cannot give two contents one name.
+    /// One run of a server (UUIDv7), generated and fsynced at **every** process start. It never
+    /// survives a restart, so a lost log tail cannot give two events one id.
     Origin
 }
 id128! {
-    /// A person's account (UUIDv7).
+    /// A user's account (UUIDv7).
     AccountId
 }
 id128! {
@@ -98,42 +99,42 @@ id128! {
     RoomId
 }
 id128! {
-    /// A message id, chosen by the client (UUIDv7 over the server's clock). Message identity is
-    /// ([`RoomId`], [`AccountId`], [`Mid`]) and survives every retry and fail-over.
+    /// A message id, chosen by the client (UUIDv7 from the server's clock). A message's identity is
+    /// ([`RoomId`], [`AccountId`], [`Mid`]) and survives every retry and failover.
     Mid
 }
 
 id128! {
-    /// A device on which somebody uses his account; see [`crate::types::token::Given`].
+    /// A device on which a user is logged in. See [`crate::types::token::LoginClaims`].
     DeviceId
 }
 
-/// Name space of the public rooms' ids: a random UUID, fixed for ever.
+/// The namespace of public room ids: a random UUID that must never change.
 const PUBLIC_ROOMS: Uuid = Uuid::from_u128(0x5d6f_1c0e_8f43_4b6a_9a55_3c1f_7d10_21b8);
-/// Name space of the ids of two people's direct messages.
+/// The namespace of direct conversation ids.
 const DIRECT_ROOMS: Uuid = Uuid::from_u128(0x0b8e_54d2_62c7_4c0f_8d7e_9f0a_44e6_c35d);
-/// Name space of the ids under which accounts keep what is theirs alone.
+/// The namespace of the ids under which accounts store their private data.
 const OWN_ROOMS: Uuid = Uuid::from_u128(0x2f65_b763_b369_4a0f_b0bb_875e_14c5_aecb);
-/// Name space of the ids for marks of what only programs were shown.
+/// The namespace of the ids for unattended clients' read markers.
 const UNATTENDED: Uuid = Uuid::from_u128(0x7c41_90fb_2d6e_4a87_b3c5_e81d_06f2_9a34);
-/// Name space of the ids of rooms whose names other rooms had before.
+/// The namespace of the ids of rooms that reuse an earlier room's name.
 const NEXT_ROOMS: Uuid = Uuid::from_u128(0x228c_c2a2_99dd_4fc1_89e1_c2bd_142f_0240);
-/// The last four bytes of each private group made since servers close it by its id: they read `shut`. Those of older
-/// groups are random.
+/// The last four bytes of a private group's id, which spell `shut` and make servers treat it as
+/// private. Older groups have random bytes there.
 const SHUT: u32 = 0x7368_7574;
-/// The room of the cluster itself: a random UUID, fixed for ever.
+/// The cluster's own pseudo-room: a random UUID that must never change.
 const CLUSTER_ROOM: u128 = 0x6c1a_10b3_db1c_4c3d_b2a0_e4e4_c2e1_6949;
 
 impl RoomId {
-    /// The room of that name, unless that one was renamed or deleted: UUIDv5 over the case-folded name, so that
-    /// both sides of a partition that create it create the same room. Programs of the first release know no
-    /// other way to it; whoever can, asks a server.
+    /// The room with this name, unless it was renamed or deleted. The id is a UUIDv5 of the
+    /// case-folded name, so both sides of a partition create the same room. Programs of the first
+    /// release rely on this. Newer code should ask a server.
     pub fn public(name: &str) -> Self {
         Self(Uuid::new_v5(&PUBLIC_ROOMS, name.to_lowercase().as_bytes()).as_u128())
     }
 
-    /// The next room of the same name, once this one was deleted or is called otherwise. It follows from this
-    /// one alone, so that two servers that make it at the same time make one room.
+    /// The next room with the same name, after this one was deleted or renamed. It depends only on
+    /// this id, so two servers that create it concurrently create the same room.
     #[must_use]
     pub fn successor(self) -> Self {
         Self(Uuid::new_v5(&NEXT_ROOMS, &self.to_bytes()).as_u128())
@@ -148,7 +149,7 @@ impl RoomId {
         Self(Uuid::new_v5(&DIRECT_ROOMS, &name).as_u128())
     }
 
-    /// A private group. It is closed until somebody opens it, whatever else of it has arrived.
+    /// A private group. It is private until someone opens it, whichever of its events have arrived.
     pub const fn group(random: u128) -> Self {
         let last = u32::MAX as u128;
         Self((random & !last) | SHUT as u128)
@@ -159,19 +160,19 @@ impl RoomId {
         self.0 & u32::MAX as u128 == SHUT as u128
     }
 
-    /// The room in which an account keeps what is its own, as its settings. Nobody says anything there.
+    /// The pseudo-room for an account's own data, such as its settings. It has no messages.
     pub fn own(account: AccountId) -> Self {
         Self(Uuid::new_v5(&OWN_ROOMS, &account.to_bytes()).as_u128())
     }
 
-    /// The room in which is kept what is of the whole cluster: who owns it, who is invited, who is suspended.
-    /// Nobody says anything there.
+    /// The pseudo-room for cluster-wide data: the owner, invitations and suspensions. It has no
+    /// messages.
     pub const fn cluster() -> Self {
         Self(CLUSTER_ROOM)
     }
 
-    /// The id under which is marked what programs were shown of this conversation. Marks under the
-    /// conversation's own id are those of a person.
+    /// The id for the markers of what unattended clients received in this conversation. Markers
+    /// under the conversation's own id record what the user has read.
     #[must_use]
     pub fn unattended(self) -> Self {
         Self(Uuid::new_v5(&UNATTENDED, &self.to_bytes()).as_u128())
@@ -210,8 +211,8 @@ impl Origin {
     }
 }
 
-/// The last four bytes of each account that was made since servers free the names of guests: they read `free`. Those of
-/// older accounts are random, so one of four thousand million of them is taken for a newer one.
+/// The last four bytes of a guest account whose name can expire, which spell `free`. Older accounts
+/// have random bytes there, so one in four billion is mistaken for a newer one.
 const NAME_IS_FREED: u32 = 0x6672_6565;
 
 impl AccountId {
@@ -220,7 +221,7 @@ impl AccountId {
         Self(uuid_v7(unix_ms, random))
     }
 
-    /// A new account, of a guest whose name is freed if he stays away.
+    /// A new guest account, whose name is released after a long absence.
     pub const fn of_guest(unix_ms: u64, random: u128) -> Self {
         let last = u32::MAX as u128;
         Self((uuid_v7(unix_ms, random) & !last) | NAME_IS_FREED as u128)
@@ -231,14 +232,14 @@ impl AccountId {
         self.0 & u32::MAX as u128 == NAME_IS_FREED as u128
     }
 
-    /// When it was made, in unix milliseconds.
+    /// When it was created, in Unix milliseconds.
     pub const fn made_ms(self) -> u64 {
         uuid_v7_ms(self.0)
     }
 }
 
-/// What a log belongs to: one run of a server, and one shard of its rooms (0 until rooms are
-/// sharded, past 64 servers).
+/// Identifies a log: one run of a server and one shard of its rooms. The shard is 0 until rooms are
+/// sharded, beyond 64 servers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Log {
     /// The run of the server that made the events.
@@ -260,21 +261,21 @@ impl fmt::Display for Log {
     }
 }
 
-/// The highest number that an event can have in its log. A run that makes a million events a second reaches it after
-/// nine years. A higher number comes from damage or from a peer that breaks the protocol, and is refused where it is
-/// read, so that no sum of such numbers overflows.
+/// The highest valid event number in a log. A run that creates a million events a second reaches it
+/// after nine years. A higher number indicates damage or a protocol violation and is rejected when
+/// read, so sums of these numbers cannot overflow.
 pub const SEQ_MAX: u64 = 1 << 48;
 
-/// The name of an event: the `seq`-th of its log, counted from 1, without holes.
+/// Identifies an event: the `seq`-th of its log, counted from 1 without holes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EventId {
-    /// Whose event.
+    /// The event's log.
     pub log: Log,
     /// Position in the log, from 1.
     pub seq: u64,
 }
 
-/// A server's place in the configuration (`s1`). It outlives disks: see [`Generation`].
+/// A server's name in the configuration, such as `s1`. It outlives disks: see [`Generation`].
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Slot(String);
@@ -287,10 +288,10 @@ impl TryFrom<String> for Slot {
 }
 
 impl Slot {
-    /// 1 to 32 of `a-z`, `0-9`, `-`.
+    /// Validates a name of 1 to 32 characters from `a-z`, `0-9` and `-`.
     ///
     /// # Errors
-    /// The name, if it is anything else.
+    /// Returns the name if it is invalid.
     pub fn new(name: impl Into<String>) -> Result<Self, String> {
         let name = name.into();
         let fits = (1..=32).contains(&name.len())
@@ -310,8 +311,8 @@ impl fmt::Display for Slot {
     }
 }
 
-/// How many certificates the authority had issued for a slot before this one. The holder of the
-/// highest generation of a slot is the slot; every older one is fenced for good.
+/// How many certificates the authority had issued for a server name before this one. The holder of
+/// the highest generation owns the name, and all older ones are fenced permanently.
 pub type Generation = u64;
 
 macro_rules! id64 {
@@ -331,7 +332,7 @@ id64! {
     SessionId
 }
 id64! {
-    /// A request of a session, numbered by the client from 1; the answer carries it back.
+    /// A request within a session, numbered by the client from 1. The response carries it.
     RequestId
 }
 id64! {
@@ -348,13 +349,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_public_room_is_the_same_in_any_case_of_letters() {
+    fn public_room_id_is_case_insensitive() {
         assert_eq!(RoomId::public("Lobby"), RoomId::public("lobby"));
         assert_ne!(RoomId::public("lobby"), RoomId::public("lobby2"));
     }
 
     #[test]
-    fn a_name_of_a_server_from_outside_is_held_to_the_rule_of_names() {
+    fn server_name_is_validated_when_decoded() {
         let encoded = |name: &str| postcard::to_allocvec(name).unwrap();
         let decoded = |name: &str| postcard::from_bytes::<Slot>(&encoded(name)).ok();
         assert_eq!(decoded("s1"), Some(Slot(String::from("s1"))));
@@ -387,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_tells_whether_it_was_made_since_names_are_freed() {
+    fn guest_account_is_recognized_by_its_id() {
         let (old, new) = (AccountId::at(1_700_000_000_123, 7), AccountId::of_guest(5, u128::MAX));
         assert_eq!((old.is_of_guest(), new.is_of_guest(), new.made_ms()), (false, true, 5));
         assert_eq!(new.to_string(), "00000000-0005-7fff-bfff-ffff66726565");
@@ -415,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_are_written_for_people_and_read_back() {
+    fn ids_round_trip_as_text() {
         let origin = Origin::at(1_700_000_000_123, 7);
         let text = origin.to_string();
         assert_eq!((text.len(), text.parse()), (36, Ok(origin)));
@@ -426,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slot_is_a_short_name_of_plain_letters() {
+    fn server_name_rules() {
         for good in ["s1", "a", "eu-west-1", &"x".repeat(32)] {
             assert!(Slot::new(good).is_ok(), "{good}");
         }

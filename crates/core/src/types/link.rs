@@ -1,26 +1,26 @@
-//! Links that let people do something: own the cluster, or come in. The secret stands behind the `#`, which
-//! browsers and programs tell to no server, and so to no log. What lies on disks in its place is a keyed hash
-//! ([`TokenKey::sign`]).
+//! Links that grant cluster ownership or an invitation. The secret is in the URL fragment, which
+//! browsers and clients do not send to servers, so it reaches no log. Disks store only a keyed hash
+//! of it ([`TokenKey::sign`]).
 
 use crate::types::id::ClusterId;
 use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
 
-/// The most bytes that the secret in a link may have.
+/// The maximum length of a link's secret, in bytes.
 pub const SECRET_BYTES_MAX: usize = 64;
-/// What a pass is signed for.
+/// The signing context of owner passes.
 const PASSES: &str = "chatty 1 links that make an owner";
-/// A pass is good for a day.
+/// A pass is valid for a day.
 const GOOD_MS: u64 = 86_400_000;
-/// The clock of the machine on which it was made may be ahead by ten minutes.
+/// The clock of the host that created a pass may be ten minutes ahead.
 const AHEAD_MS: u64 = 600_000;
 
-/// What a link lets people do.
+/// What a link grants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// Own the cluster.
+    /// Ownership of the cluster.
     Own,
-    /// Come in, perhaps into a room.
+    /// Admission to the cluster, and possibly to a room.
     Join,
 }
 
@@ -33,7 +33,7 @@ impl Purpose {
     }
 }
 
-/// A link to a place: a cluster's `chatty://…/#…`, or the address of a page.
+/// Builds a link from a cluster's `chatty://…/#…` URL or the web app's address.
 pub fn link(place: &str, purpose: Purpose, secret: &Secret) -> Secret {
     let place = place.trim_end_matches('/');
     let mark = if place.contains('#') { "/" } else { "/#" };
@@ -48,7 +48,7 @@ pub fn main_web_address<'a>(addresses: impl Iterator<Item = &'a str>) -> Option<
     addresses.min_by_key(|address| !address.starts_with("https://"))
 }
 
-/// Takes a link apart: where it leads, what it is for, and its secret. `None` of what is no such link.
+/// Splits a link into its address, purpose and secret. Returns `None` if it is not such a link.
 pub fn parts(link: &str) -> Option<(&str, Purpose, Secret)> {
     let (rest, secret) = link.trim().rsplit_once('/')?;
     let (place, word) = rest.rsplit_once(['/', '#'])?;
@@ -58,24 +58,24 @@ pub fn parts(link: &str) -> Option<(&str, Purpose, Secret)> {
     (link.contains('#') && is_secret).then_some((place, purpose, secret))
 }
 
-/// Makes whoever opens it first the owner of the cluster. Any machine with the cluster's token key can make one,
-/// without a word to the servers, and any server knows it again.
+/// Makes the first user who opens it the cluster's owner. Any host with the cluster's token key can
+/// create one offline, and any server can verify it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Pass {
-    /// When it was made, in unix milliseconds.
+    /// When it was created, in Unix milliseconds.
     pub made_ms: u64,
-    /// A random number, which tells passes made at the same moment apart.
+    /// A random number that distinguishes passes created at the same time.
     pub number: u64,
 }
 
 impl Pass {
-    /// The pass as the secret of a link.
+    /// Signs the pass and encodes it as a link's secret.
     pub fn seal(self, key: &TokenKey, cluster: ClusterId) -> Secret {
         let proof = self.proof(key, cluster).to_be_bytes();
         Secret::of(&[&self.made_ms.to_be_bytes()[..], &self.number.to_be_bytes(), &proof].concat())
     }
 
-    /// Reads a pass; `None` if it was not made for this cluster.
+    /// Decodes and verifies a pass. Returns `None` if it was not created for this cluster.
     pub fn open(secret: &Secret, key: &TokenKey, cluster: ClusterId) -> Option<Self> {
         let bytes = secret.bytes()?;
         let (made_ms, rest) = bytes.split_first_chunk::<8>()?;
@@ -90,7 +90,7 @@ impl Pass {
         key.sign(PASSES, &[&cluster.to_bytes()[..], &made_ms, &number].concat())
     }
 
-    /// Whether it may still be opened.
+    /// Whether the pass is valid at `now_ms`.
     pub const fn is_good(self, now_ms: u64) -> bool {
         self.made_ms <= now_ms.saturating_add(AHEAD_MS)
             && now_ms < self.made_ms.saturating_add(GOOD_MS)
@@ -106,7 +106,7 @@ mod tests {
     const HASH: &str = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
 
     #[test]
-    fn a_link_is_taken_apart_as_it_was_put_together() {
+    fn link_round_trips() {
         let secret = Secret::of(b"tea");
         let cluster = format!("chatty://127.0.0.1:7400/#{HASH}");
         let joins = link(&cluster, Purpose::Join, &secret);
@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pass_is_good_for_a_day_in_its_own_cluster() {
+    fn pass_is_valid_for_a_day_in_its_own_cluster() {
         let pass = Pass { made_ms: 1_700_000_000_000, number: 5 };
         let secret = pass.seal(&KEY, CLUSTER);
         assert!(secret.reveal().len() <= SECRET_BYTES_MAX);

@@ -1,25 +1,25 @@
-//! How a line is meant: said, done, or a notice.
+//! The style of a message: ordinary, an action or a notice.
 //!
-//! Whoever writes puts a mark in front of the text, and the server that accepts the line writes down what it
-//! means (see [`Besides`](crate::types::event::Besides)). The text stays as it was typed, so that programs which
-//! know no such marks show what was meant.
+//! The sender puts a prefix before the text, and the accepting server records its meaning (see
+//! [`Besides`](crate::types::event::Besides)). The text is stored as typed, so programs that do not
+//! know the prefixes still show what was meant.
 
 use serde::{Deserialize, Serialize};
 
-/// How a line is meant. The order of these is on disks: put new ones at the end.
+/// The style of a message. The variant order is stored on disk, so add new ones at the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Manner {
-    /// Somebody says it.
+    /// An ordinary message.
     #[default]
     Said,
-    /// Somebody does it: `/me waves`.
+    /// An action, such as `/me waves`.
     Done,
-    /// A program tells it, and no program answers: `/notice the backup is done`.
+    /// An automated message that bots must not answer, such as `/notice the backup is done`.
     Notice,
 }
 
 impl Manner {
-    /// What stands in front of the text.
+    /// The prefix that selects this style.
     pub const fn mark(self) -> &'static str {
         match self {
             Self::Said => "",
@@ -28,7 +28,8 @@ impl Manner {
         }
     }
 
-    /// How a text is meant, and the text without its mark. A mark with nothing behind it is none.
+    /// Splits a text into its style and the text without the prefix. A prefix with nothing after it
+    /// is ordinary text.
     pub fn of(text: &str) -> (Self, &str) {
         [Self::Done, Self::Notice]
             .into_iter()
@@ -36,7 +37,7 @@ impl Manner {
             .unwrap_or((Self::Said, text))
     }
 
-    /// The text behind this mark, if that stands in front of it.
+    /// The text after this style's prefix, if it has the prefix.
     pub fn unmarked(self, text: &str) -> Option<&str> {
         text.strip_prefix(self.mark()).filter(|rest| !rest.trim().is_empty())
     }
@@ -47,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mark_tells_how_a_text_is_meant() {
+    fn prefix_selects_the_style() {
         for (text, meant) in [
             ("soup", (Manner::Said, "soup")),
             ("/me waves", (Manner::Done, "waves")),

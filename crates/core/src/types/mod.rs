@@ -19,13 +19,13 @@ pub mod token;
 pub mod vector;
 pub mod visible;
 
-/// Plain data as bytes: what is kept, and what travels.
+/// Serializes a value for storage or the wire.
 pub fn written(what: &impl serde::Serialize) -> Vec<u8> {
-    // Into a vector postcard has nothing to fail on.
+    // Postcard cannot fail when writing to a vector.
     postcard::to_allocvec(what).unwrap_or_default()
 }
 
-/// The first 16 bytes of a hash as a number: short, and still no two things have the same.
+/// The first 16 bytes of a hash as a number, which is short but still collision-resistant.
 pub(crate) fn first_sixteen(hash: &blake3::Hash) -> u128 {
     hash.as_bytes().first_chunk::<16>().map_or(0, |bytes| u128::from_be_bytes(*bytes))
 }
@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hash_stands_on_disks_as_the_number_that_its_first_bytes_spell() {
+    fn first_sixteen_is_big_endian() {
         let hash = blake3::Hash::from_bytes(std::array::from_fn(|nth| nth as u8));
         assert_eq!(first_sixteen(&hash), 0x0001_0203_0405_0607_0809_0a0b_0c0d_0e0f);
     }

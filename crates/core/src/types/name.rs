@@ -1,42 +1,45 @@
-//! Names in any spelling: `café` is one name, typed in four letters or in five, in capitals or in wide ones.
+//! Name folding: `café` is one name whether it is composed or decomposed, uppercase or full-width.
 //!
-//! PRECIS says what is the same: width, case and composition for the names of rooms (RFC 8265,
-//! `UsernameCaseMapped`), and what only looks different for those of people (RFC 8266, `Nickname`). One
-//! function does for both. NFKC maps widths too, and on whatever RFC 8265 allows it does nothing more.
+//! PRECIS defines equivalence: width, case and composition for room names (RFC 8265,
+//! `UsernameCaseMapped`), and compatibility forms for user names (RFC 8266, `Nickname`). One
+//! function serves both, because NFKC also maps widths and changes nothing else in names that RFC
+//! 8265 allows.
 //!
-//! No crate of PRECIS profiles is used here. Their rules for what a name may hold are stricter than those of the first
-//! release, and would refuse names that people have, such as 😀. The tables of `unicode-normalization` are all that the
+//! No PRECIS crate is used. Their character rules are stricter than those of the first release and
+//! would reject existing names such as 😀. The tables of `unicode-normalization` are all that the
 //! standard library lacks.
 
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-/// The form that all spellings of a name have in common. It is compared and never shown.
+/// The canonical form of a name, used for comparison and never displayed.
 pub fn fold(name: &str) -> String {
     if name.is_ascii() {
         return name.to_ascii_lowercase();
     }
-    // Some signs hide capitals (㎐), and some small letters fall apart (İ): before and behind, too.
+    // Some symbols contain capitals (㎐) and lowercasing decomposes some letters (İ), so normalize
+    // both before and after.
     name.nfkc().collect::<String>().to_lowercase().nfkc().collect()
 }
 
-/// A name as it was written, in the fewest characters: what a Mac types in five it has in four.
+/// The name in NFC, which composes the separate accents that macOS types.
 pub fn composed(name: &str) -> String {
     name.nfc().collect()
 }
 
-/// Unicode keeps these ranges for scripts that are written from right to left.
+/// Whether a character is in a range that Unicode reserves for right-to-left scripts.
 const fn is_from_right(c: char) -> bool {
     matches!(c,
         '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{feff}'
             | '\u{10800}'..='\u{10fff}' | '\u{1e800}'..='\u{1efff}')
 }
 
-/// Whether a new name reads in one direction: otherwise its parts change places with what stands beside it,
-/// and two names look the same. This is the Bidi Rule of RFC 5893, as RFC 8265 has it. Names from before stay.
+/// Checks that a new name has a single direction. Otherwise its parts could be reordered with the
+/// surrounding text and two names could look the same. This is the Bidi Rule of RFC 5893, as used
+/// by RFC 8265. Existing names are not affected.
 ///
 /// # Errors
-/// What is wrong with it and what to do.
+/// What is wrong with the name and how to fix it.
 pub fn check_direction(name: &str) -> Result<(), String> {
     let is_letter = |c: char| c.is_alphabetic() && is_from_right(c);
     if !name.chars().any(is_letter) {
@@ -63,7 +66,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// In the letters that stand as wide as Chinese ones.
+    /// Converts a name to full-width letters.
     fn wide(name: &str) -> String {
         let wide = |c: char| match c {
             '!'..='~' => char::from_u32(u32::from(c) + 0xfee0).unwrap(),
@@ -82,7 +85,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_folded_stays_as_it_is(name in ".{0,12}") {
+        fn folding_is_idempotent(name in ".{0,12}") {
             let folded = fold(&name);
             prop_assert_eq!(fold(&folded), folded);
         }
@@ -96,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_kept_in_its_fewest_characters_and_its_own_capitals() {
+    fn composing_preserves_case_and_width() {
         assert_eq!(composed("Cafe\u{301}"), "Caf\u{e9}");
         assert_eq!(composed("Ｔｅａ"), "Ｔｅａ");
     }

@@ -1,12 +1,11 @@
-//! Seeded randomness: SplitMix64 (Steele, Lea, Flood, 2014). The caller gives the seed; there is
-//! no constructor that finds one by itself.
+//! Seeded randomness: SplitMix64 (Steele, Lea, Flood, 2014). The caller always supplies the seed.
 
-/// A stream of random numbers that is the same for the same seed.
+/// A deterministic random number generator.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Rng(u64);
 
 impl Rng {
-    /// The stream of that seed.
+    /// Creates a generator from a seed.
     pub const fn new(seed: u64) -> Self {
         Self(seed)
     }

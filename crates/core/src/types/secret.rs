@@ -1,16 +1,15 @@
-//! What nobody must read in a log: passwords, and the secrets of links.
+//! Values that must never appear in a log: passwords and the secrets of links.
 //!
-//! The secret of a link is bytes written in letters. They may stand in any address, and small and capital ones mean the
-//! same.
+//! A link's secret is bytes in a URL-safe, case-insensitive base-32 encoding.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The fewest characters that a new password may have. Guesses are slowed down, so a short one is good enough if it is
-/// not a word.
+/// The minimum length of a new password, in characters. Guessing is throttled, so a short password
+/// suffices if it is not a word.
 pub const PASSWORD_CHARS_MIN: usize = 8;
-/// The most bytes that a password may have.
+/// The maximum length of a password, in bytes.
 pub const PASSWORD_BYTES_MAX: usize = 1024;
 const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 
@@ -19,12 +18,12 @@ const LETTERS: &[u8; 32] = b"0123456789abcdefghjkmnpqrstvwxyz";
 pub struct Secret(String);
 
 impl Secret {
-    /// As it was typed or pasted.
+    /// Wraps text as it was typed or pasted.
     pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
 
-    /// These bytes in letters.
+    /// Encodes bytes in base 32.
     pub fn of(bytes: &[u8]) -> Self {
         let (mut text, mut held, mut bits) = (String::new(), 0_usize, 0_u32);
         for byte in bytes {
@@ -42,7 +41,7 @@ impl Secret {
         Self(text)
     }
 
-    /// The bytes; `None` if these are no such letters.
+    /// Decodes the secret from base 32. Returns `None` if it is malformed.
     pub fn bytes(&self) -> Option<Vec<u8>> {
         let (mut bytes, mut held, mut bits) = (Vec::new(), 0_usize, 0_u32);
         for typed in self.0.bytes() {
@@ -58,15 +57,15 @@ impl Secret {
         (bits < 5 && held == 0).then_some(bytes)
     }
 
-    /// The secret itself: for whoever hashes or sends it, or is to be shown it.
+    /// Exposes the secret for hashing, sending or displaying it.
     pub fn reveal(&self) -> &str {
         &self.0
     }
 
-    /// Whether it can be a new password.
+    /// Checks that this is acceptable as a new password.
     ///
     /// # Errors
-    /// What is wrong with it and what to do.
+    /// What is wrong with it and how to fix it.
     pub fn check_new(&self) -> Result<(), String> {
         if super::password::normalize(self).0.chars().count() < PASSWORD_CHARS_MIN {
             return Err(format!("a password must have at least {PASSWORD_CHARS_MIN} characters"));
@@ -96,7 +95,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn bytes_are_read_as_they_were_written_in_either_case(
+        fn bytes_round_trip_in_either_case(
             bytes in prop::collection::vec(any::<u8>(), 0..40),
         ) {
             let secret = Secret::of(&bytes);
@@ -113,12 +112,12 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_does_not_show_itself() {
+    fn debug_output_hides_the_secret() {
         assert_eq!(format!("{:?}", Secret::new("correct horse")), "Secret");
     }
 
     #[test]
-    fn a_new_password_is_neither_short_nor_endless() {
+    fn new_password_length_is_limited() {
         let fits = |length| Secret::new("ä".repeat(length)).check_new().is_ok();
         assert_eq!([7, 8, 512, 513].map(fits), [false, true, true, false]);
     }

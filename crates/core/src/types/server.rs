@@ -1,4 +1,4 @@
-//! A server as the others and its clients know it: where it listens, what it can do, whether it can be reached.
+//! A server as its peers and clients see it: its address, state and reachability.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use crate::types::id::Slot;
 /// A server and where it listens.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ServerAddr {
-    /// Its slot.
+    /// The server's name.
     pub name: Slot,
     /// host:port.
     pub addr: String,
@@ -18,15 +18,15 @@ pub struct ServerAddr {
 /// What a server can do now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ServerState {
-    /// Everything.
+    /// Fully operational.
     Ready,
-    /// Far behind: it takes no clients until it is near.
+    /// Far behind. It accepts no clients until it has nearly caught up.
     CatchingUp,
-    /// Its clock is off: it reads and replicates, and takes no writes.
+    /// Its clock is wrong. It serves reads and replicates, but rejects writes.
     Fenced,
     /// It was asked to stop.
     Stopping,
-    /// Its disk takes no writes, or its run goes on twice: it serves what it has.
+    /// Its disk rejects writes, or its run is duplicated on another host. It serves what it has.
     ReadOnly,
 }
 
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn states_are_told_in_words() {
+    fn states_display_as_words() {
         assert_eq!(LinkState::Suspect.to_string(), "suspect");
         assert_ne!(LinkState::Up.to_string(), LinkState::Down.to_string());
         assert_ne!(ServerState::Ready.to_string(), ServerState::Stopping.to_string());

@@ -1,21 +1,21 @@
-//! How much a disk is trusted.
+//! The health of a server's disk.
 
 use serde::{Deserialize, Serialize};
 
-/// How much a disk can be trusted. A disk must hold for ever what it has announced once. If it does not, it says so
-/// itself, or the other servers find it out.
+/// The health of a disk. A disk must keep everything that it has ever announced. If it does not,
+/// either its server reports that or the other servers detect it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub enum Standing {
-    /// It holds all that it ever announced.
+    /// Healthy: it holds everything that it ever announced.
     #[default]
     Sound,
-    /// It lost some of that and knows it (damage was cut out): its vector counts, not what it said
-    /// before.
+    /// It knowingly lost data when damage was removed. Its current vector replaces its earlier
+    /// announcements.
     Lossy,
-    /// It lost some of that unawares: an older state was put back, or a copy was started. It
-    /// replicates, and counts for nothing until it comes back as a new server.
+    /// It lost data unknowingly, because an older state was restored or a copy was started. It
+    /// replicates, but does not count towards a quorum until it returns as a new server.
     RolledBack,
 }
 

@@ -1,5 +1,5 @@
-//! What stands in a text: links, names, code. What people write stays text, and nothing in it disturbs
-//! what stands beside it.
+//! Parses message text into spans: links, names and code. User input always remains text and cannot
+//! affect what is displayed around it.
 
 mod callers;
 mod words;
@@ -10,21 +10,21 @@ pub use callers::{CALLER_CHARS_MAX, Callers, PEOPLE_MAX, folded};
 use callers::{Called, goes_on};
 pub(crate) use words::Words;
 
-/// A piece of a text. A face shows it, and never reads it as anything else.
+/// A span of a text. A front end displays it and never interprets it further.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Span {
-    /// Plain.
+    /// Plain text.
     Text(String),
     /// A web address as it was written, whole. It starts with `http://`, `https://` or `www.`; [`url_of`] gives the
     /// URL to open.
     Link(String),
-    /// A name of somebody, as it was written: also with the `@` before it.
+    /// Another user's name as written, including any leading `@`.
     Name(String),
-    /// My name, or a word that calls me, written in the same way.
+    /// The reader's own name or one of their highlight words, written in the same way.
     Me(String),
-    /// Code within a line, without its marks.
+    /// Inline code, without its backticks.
     Code(String),
-    /// Lines of code, without their marks. They stand apart: the line breaks next to them are in no piece.
+    /// A code block, without its fences. The adjacent line breaks belong to no span.
     Block(String),
 }
 
@@ -41,12 +41,12 @@ fn starts_with(text: &str, prefix: &str) -> bool {
     text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix))
 }
 
-/// Whether somebody calls me.
+/// Whether the spans mention the reader.
 pub fn calls(spans: &[Span]) -> bool {
     spans.iter().any(|span| matches!(span, Span::Me(_)))
 }
 
-/// The text alone, as tests and simulated people read it.
+/// The plain text of the spans, for tests and simulated users.
 #[cfg(any(test, feature = "kit"))]
 pub fn plain_of(spans: &[Span]) -> String {
     let mut plain = String::new();
@@ -65,9 +65,9 @@ pub fn plain_of(spans: &[Span]) -> String {
     plain
 }
 
-/// A text that steers no terminal and turns no neighbour around: control characters become U+FFFD, a tab
-/// becomes blanks, and what changes the direction of writing is left out. Marks that join letters or parts
-/// of an emoji stay.
+/// Sanitizes text so that it cannot control a terminal or reorder surrounding text. Control
+/// characters become U+FFFD, tabs become spaces, and bidirectional controls are removed. Joiners
+/// within letters and emoji are kept.
 pub fn plain(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     let mut chars = text.chars().peekable();
@@ -84,12 +84,12 @@ pub fn plain(text: &str) -> String {
     plain
 }
 
-/// The pieces of a text. The work grows with the text alone, whatever stands in it.
+/// Parses a text into spans, in linear time for any input.
 pub fn spans(text: &str, callers: &Callers) -> Vec<Span> {
     read(text, callers).0
 }
 
-/// The pieces, and how many characters were looked at for them.
+/// The spans, and how many characters were examined to find them.
 fn read(text: &str, callers: &Callers) -> (Vec<Span>, usize) {
     let mut reader = Reader::of(text, callers);
     reader.go_through();
@@ -97,19 +97,19 @@ fn read(text: &str, callers: &Callers) -> (Vec<Span>, usize) {
     (reader.spans, reader.steps)
 }
 
-/// The names and words that are looked for in a text.
+/// Finds names and highlight words in a text.
 trait Wanted {
-    /// What of them the text begins with, as a whole word: its length, and who is called. It counts the letters that
-    /// it looks at.
+    /// Matches a whole word at the start of `text`, and returns its length and who is mentioned.
+    /// Adds the characters examined to `steps`.
     fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Called)>;
 }
 
-/// Backticks around lines of code; fewer stand around code within a line.
+/// The number of backticks that fence a code block. Fewer mark inline code.
 const FENCE: usize = 3;
-/// Where a line ends.
+/// The characters that end a line.
 const BREAKS: [char; 3] = ['\n', '\u{2028}', '\u{2029}'];
-/// Characters that do not belong to an address when they stand at its end: they end a sentence, or begin something
-/// else.
+/// Characters that are not part of a URL when they come last, because they end a sentence or start
+/// something else.
 const TRAILING: [char; 14] =
     ['.', ',', ';', ':', '!', '?', '\'', '’', '…', '*', '|', '(', '[', '{'];
 
@@ -127,7 +127,7 @@ impl<'a, W: Wanted> Reader<'a, W> {
         Self { text, wanted, spans: Vec::new(), taken: 0, steps: 0 }
     }
 
-    /// Takes all pieces but the text behind the last of them.
+    /// Parses all spans except the trailing plain text.
     fn go_through(&mut self) {
         let text = self.text;
         let mut at = 0;
@@ -147,7 +147,7 @@ impl<'a, W: Wanted> Reader<'a, W> {
         }
     }
 
-    /// Adds a piece, and before it the text that led there. Tells where to go on.
+    /// Adds a span and the plain text before it. Returns where to continue.
     fn take(&mut self, span: Span, from: usize, to: usize) -> usize {
         let text = self.text;
         let mut before = &text[self.taken..from];
@@ -170,7 +170,8 @@ impl<'a, W: Wanted> Reader<'a, W> {
         }
     }
 
-    /// The code that begins at these backticks, and its end. Without code: the end of the marks that hold none.
+    /// Parses the code that starts at these backticks and returns its end. If there is none,
+    /// returns the end of the unmatched backticks.
     fn code(&mut self, at: usize) -> (usize, Option<Span>) {
         let text = self.text;
         let marks = backticks(&text[at..]);
@@ -192,8 +193,9 @@ impl<'a, W: Wanted> Reader<'a, W> {
         (end, Some(span))
     }
 
-    /// Where the backticks stand that close this many, and how many they are. A search in vain happens only once for
-    /// each line, or for each text if it looks for a fence: nothing is left there that would begin another one.
+    /// Finds the backticks that close `marks` opening ones, and returns their position and count. A
+    /// search fails at most once per line, or once per text for a fence, since nothing remains that
+    /// could start another.
     fn closing(&mut self, inner: &str, marks: usize) -> Option<(usize, usize)> {
         let mut at = 0;
         loop {
@@ -213,7 +215,7 @@ impl<'a, W: Wanted> Reader<'a, W> {
         }
     }
 
-    /// The address that begins here, and its end.
+    /// Parses a URL that starts here and returns its end.
     fn link(&mut self, at: usize) -> Option<(usize, Span)> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
@@ -229,7 +231,7 @@ impl<'a, W: Wanted> Reader<'a, W> {
             return None;
         }
         let mut end = scheme.len();
-        // What closes the brackets that were opened in it: others close what stands around it.
+        // The closing brackets that the URL still needs. Any others belong to the surrounding text.
         let mut open: Vec<char> = Vec::new();
         for c in host.chars() {
             self.steps += 1;
@@ -259,7 +261,7 @@ impl<'a, W: Wanted> Reader<'a, W> {
         rest.strip_prefix('.').is_some_and(|next| next.starts_with(char::is_alphanumeric))
     }
 
-    /// The name or the word that begins here, and its end.
+    /// Parses a name or highlight word that starts here and returns its end.
     fn name(&mut self, at: usize) -> Option<(usize, Span)> {
         let text = self.text;
         let (before, rest) = text.split_at(at);
@@ -284,7 +286,7 @@ fn backticks(text: &str) -> usize {
     text.len() - text.trim_start_matches('`').len()
 }
 
-/// Lines of code without the word for their language and the line breaks next to their marks.
+/// A code block without its language tag and the line breaks next to its fences.
 fn lines_of(code: &str) -> &str {
     let is_language = |word: &str| {
         word.trim().chars().all(|c| c.is_alphanumeric() || matches!(c, '+' | '-' | '#' | '.' | '_'))
@@ -299,11 +301,11 @@ fn without_last_break(text: &str) -> &str {
     text.strip_suffix("\r\n").or_else(|| text.strip_suffix('\n')).unwrap_or(text)
 }
 
-/// Whether an address ends before that character.
+/// Whether a URL ends before this character.
 fn ends_link(c: char) -> bool {
     is_invisible(c)
         || matches!(c, '<' | '>' | '"' | '`' | '“' | '”' | '„' | '«' | '»')
-        // Chinese and Japanese sentences put no blank after an address, but these.
+        // Chinese and Japanese text puts these after a URL instead of a space.
         || matches!(c,
             '\u{3001}'..='\u{3003}' | '\u{3008}'..='\u{3011}' | '\u{3014}'..='\u{301b}'
             | '！' | '（' | '）' | '，' | '：' | '；' | '？')
@@ -318,7 +320,8 @@ mod tests {
         Callers::new("Ann", ["soup", "free beer"], ["bob", "王芳", "Νίκος", "free"])
     }
 
-    /// The pieces in a row, each but plain text in braces after the first letter of its kind.
+    /// Renders spans as the first letter of their kind followed by their text in braces. Plain text
+    /// is unmarked.
     fn seen(text: &str) -> String {
         let seen = |span: &Span| match span {
             Span::Text(text) => text.clone(),
@@ -332,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_whole_and_leaves_the_sentence_around_it() {
+    fn link_excludes_surrounding_punctuation() {
         for (text, expected) in [
             ("see https://x.org/a_(b), ok", "see L{https://x.org/a_(b)}, ok"),
             ("(http://x.org/?q=[1]&r={2}&s).", "(L{http://x.org/?q=[1]&r={2}&s})."),
@@ -386,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn only_my_name_and_my_words_call_me() {
+    fn only_own_name_and_highlight_words_mention_me() {
         let calls = |text| calls(&spans(text, &callers()));
         assert!(calls("hey ann") && calls("SOUP!"));
         assert!(!calls("hey bob") && !calls("`ann`") && !calls("https://x.org/ann"));
@@ -416,7 +419,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_of_code_stand_apart_without_their_language() {
+    fn code_block_drops_fences_and_language() {
         let text = "see:\r\n```rust\r\nlet a;\n\tb `c`\r\n```\r\nthanks";
         assert_eq!(seen(text), "see:B{let a;\n    b `c`}thanks");
         assert_eq!(plain_of(&spans(text, &callers())), "see:\nlet a;\n    b `c`\nthanks");
@@ -424,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_disturbs_nothing_beside_it_and_keeps_its_joining_marks() {
+    fn sanitizing_removes_controls_and_keeps_joiners() {
         assert_eq!(plain("a\tb\r\nc\rd\u{1b}[2J\u{9b}"), "a    b\nc\u{fffd}d\u{fffd}[2J\u{fffd}");
         assert_eq!(plain("\u{202e}a\u{2066}b\u{2069}\u{200f}\u{feff}c\u{2028}d"), "abc\nd");
         for text in ["👩\u{200d}🚀 ❤\u{fe0f}", "क\u{94d}\u{200d}ष", "می\u{200c}خواهم"]
@@ -448,7 +451,7 @@ mod tests {
         }
 
         #[test]
-        fn a_long_text_takes_no_more_steps_for_each_character(
+        fn parsing_takes_linear_time(
             begin in "[`ahn:/. (\n]{0,8}",
             again in "(`|``|```|ann|http://|www\\.|free|[ (@.\n-]|\\PC){1,6}",
         ) {
@@ -458,13 +461,13 @@ mod tests {
         }
     }
 
-    /// The bound above says nothing unless they are counted.
+    /// The bound above is meaningless unless steps are counted.
     #[test]
-    fn each_look_at_a_letter_is_a_step() {
+    fn each_examined_character_is_a_step() {
         let steps = |text| read(text, &Callers::new("ann", [], [])).1;
-        // Once as the beginning of something, and once within it.
+        // Each is counted once as a possible start and once within the match.
         assert_eq!(["", "ann", "http://a.b"].map(steps), [0, 1 + 3, 1 + 3]);
-        // Marks that are closed by none, and behind them a text of a letter and a mark.
+        // Unclosed backticks, followed by a letter and another backtick.
         assert_eq!(steps("``a`"), 10);
     }
 }

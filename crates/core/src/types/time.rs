@@ -1,8 +1,8 @@
-//! Time as an argument, the hybrid clock's stamps, and the order of a timeline.
+//! Time as an argument, hybrid clock timestamps and timeline order.
 //!
-//! The core never reads a clock: every call brings [`Now`]. [`Hlc`] is the hybrid logical clock
-//! of Kulkarni et al. (2014), 48 bits of unix milliseconds and a 16-bit counter; [`Key`] is the
-//! one display order of a room.
+//! The core never reads a clock: every call passes [`Now`]. [`Hlc`] is the hybrid logical clock of
+//! Kulkarni et al. (2014), with 48 bits of Unix milliseconds and a 16-bit counter. [`Key`] defines
+//! the display order of a room.
 
 use std::fmt;
 use std::str::FromStr;
@@ -12,17 +12,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::{EventId, Log, Origin};
 
-/// Microseconds since the process, or the simulated world, began. It never goes back.
+/// Monotonic time: microseconds since the process or the simulation started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Time(u64);
 
 impl Time {
-    /// `micros` microseconds after the beginning.
+    /// The time `micros` microseconds after the start.
     pub const fn from_micros(micros: u64) -> Self {
         Self(micros)
     }
 
-    /// Microseconds since the beginning.
+    /// Microseconds since the start.
     pub const fn as_micros(self) -> u64 {
         self.0
     }
@@ -40,23 +40,23 @@ impl std::ops::Add<Duration> for Time {
     }
 }
 
-/// The moment of a call: the steady clock for deadlines, the wall clock for stamps.
+/// The time of a call: the monotonic clock for deadlines and the wall clock for timestamps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Now {
-    /// Steady time.
+    /// The monotonic time.
     pub time: Time,
-    /// Unix milliseconds by this machine's clock; it may jump.
+    /// Unix milliseconds by this host's clock, which may jump.
     pub wall_ms: u64,
 }
 
-/// A hybrid-clock stamp: 48 bits of unix milliseconds, 16 bits of counter.
+/// A hybrid logical clock timestamp: 48 bits of Unix milliseconds and a 16-bit counter.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub struct Hlc(u64);
 
 impl Hlc {
-    /// The first stamp of a millisecond.
+    /// The first timestamp of a millisecond.
     pub const fn at_ms(ms: u64) -> Self {
         Self(ms << 16)
     }
@@ -76,21 +76,21 @@ impl Hlc {
         self.0 >> 16
     }
 
-    /// The next stamp; a full counter carries into the milliseconds.
+    /// The next timestamp. A full counter carries into the milliseconds.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
 }
 
-/// The place of an event in its room's timeline: the total order (hlc, origin, seq).
+/// An event's position in its room's timeline, in the total order (hlc, origin, seq).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Key {
-    /// When, by the hybrid clock of the server that accepted it.
+    /// The timestamp from the accepting server's hybrid clock.
     pub hlc: Hlc,
     /// Breaks ties between servers.
     pub origin: Origin,
-    /// Breaks ties within a log (never needed: stamps rise strictly within a log).
+    /// Breaks ties within a log. Never needed, since timestamps strictly increase within a log.
     pub seq: u64,
 }
 
@@ -107,7 +107,7 @@ impl Key {
     }
 }
 
-/// A key as people and scripts see it: 65 characters that sort bytewise in timeline order.
+/// Formats a key for users and scripts as 65 characters that sort bytewise in timeline order.
 impl fmt::Display for Key {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:016x}{:032x}-{:016x}", self.hlc.0, self.origin.bits(), self.seq)
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_is_read_as_it_is_written_and_sorts_as_it_reads() {
+    fn key_round_trips_and_sorts_as_text() {
         let key =
             |hlc, origin, seq| Key { hlc: Hlc::from_bits(hlc), origin: Origin::new(origin), seq };
         let keys = [key(1, 2, 3), key(1, 2, 0x10), key(1, 0x20, 0), key(0xff, 0, 0), Key::MAX];
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_refused() {
+    fn malformed_key_is_rejected() {
         let good = Key::MIN.to_string();
         let bad = [
             String::new(),
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stamp_is_milliseconds_and_a_counter_that_carries() {
+    fn hlc_counter_carries_into_milliseconds() {
         let stamp = Hlc::at_ms(5);
         assert_eq!((stamp.ms(), stamp.bits(), Hlc::from_bits(5 << 16)), (5, 5 << 16, stamp));
         assert_eq!(Hlc::from_bits((5 << 16) | 0xffff).next(), Hlc::at_ms(6));
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_are_measured_forward() {
+    fn time_arithmetic_saturates() {
         let (early, late) = (Time::from_micros(5), Time::from_micros(8));
         assert_eq!(
             (late.since(early), early.since(late)),

@@ -1,11 +1,11 @@
-//! Session tokens: who a client is, and how far it has seen, in the cluster's own hand.
+//! Session tokens: a client's identity and progress, authenticated by the cluster.
 //!
-//! A token is a bearer's credential: any server of the cluster knows it again by its MAC (BLAKE3
-//! keyed with the cluster's token key), so an account needs no look-up and works in a partition.
+//! A token is a bearer credential. Any server of the cluster can verify its MAC (BLAKE3 keyed with
+//! the cluster's token key), so an account needs no lookup and works during a partition.
 //!
-//! Of an account with a password a token says also under which password and for which device it was given.
-//! That stands behind the rest: servers of the first release do not read so far, and the token of an account
-//! without a password is what it was.
+//! For an account with a password, a token also records the password and device that it was issued
+//! for. These fields come last, so servers of the first release ignore them and tokens of
+//! passwordless accounts are unchanged.
 
 use std::net::IpAddr;
 
@@ -16,7 +16,7 @@ use crate::types::id::{AccountId, ClusterId, DeviceId, Mid};
 use crate::types::time::Hlc;
 use crate::types::vector::Vector;
 
-/// The cluster's secret for tokens; the same on all servers.
+/// The cluster's secret key for tokens, shared by all servers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct TokenKey([u8; 32]);
 
@@ -26,14 +26,14 @@ impl TokenKey {
         Self(bytes)
     }
 
-    /// Sixteen bytes over something that nobody can make without the key: it may stand where others read. Each use
-    /// has a name of its own, so that what is made for one says nothing in another.
+    /// Computes a 16-byte MAC, which is safe to store where others can read it. `purpose` provides
+    /// domain separation, so a MAC for one use is meaningless for another.
     pub fn sign(&self, purpose: &str, bytes: &[u8]) -> u128 {
         first_sixteen(&blake3::keyed_hash(&blake3::derive_key(purpose, &self.0), bytes))
     }
 
-    /// What stands for the address of a client: the same on all servers, and of no use to anybody else. Of an IPv6
-    /// address it is that of its network, in which one person has them all.
+    /// A keyed hash of a client's address, equal on all servers and useless to anyone else. For
+    /// IPv6 it covers the network prefix, since one user controls all addresses in it.
     pub fn address(&self, from: IpAddr) -> AddressHash {
         let bits = match from.to_canonical() {
             IpAddr::V4(address) => u128::from(address.to_bits()),
@@ -43,7 +43,7 @@ impl TokenKey {
     }
 }
 
-/// See [`TokenKey::address`]. The default stands for an address that is not known.
+/// See [`TokenKey::address`]. The default represents an unknown address.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
@@ -55,43 +55,44 @@ impl std::fmt::Debug for TokenKey {
     }
 }
 
-/// What a token says.
+/// The contents of a token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Token {
-    /// Of which cluster.
+    /// The issuing cluster.
     pub cluster: ClusterId,
-    /// Whose.
+    /// The bearer's account.
     pub account: AccountId,
-    /// What was durable where it was given, and covered by what was sent before.
+    /// The events that were durable at the issuing server and delivered before the token.
     pub vector: Vector,
-    /// The server's hybrid clock then: what the bearer sends next is stamped above it.
+    /// The server's hybrid clock at issue. The bearer's next message gets a later timestamp.
     pub hlc: Hlc,
-    /// How its bearer got in; `None` for an account without a password.
+    /// How the bearer logged in, or `None` for an account without a password.
     #[serde(skip)]
     pub given: Option<Given>,
 }
 
-/// Under which password, and for which device, a token was given.
+/// The password and device that a token was issued for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Given {
     /// The change that set the password.
     pub password: Mid,
-    /// When that was: a server that has not heard of it yet sees that it knows only an older password.
+    /// When the password was set. A server that lacks that change can tell that it knows only an
+    /// older password.
     pub set_at: Hlc,
     /// The device.
     pub device: DeviceId,
 }
 
-/// The most bytes that a token may have.
+/// The maximum size of a token, in bytes.
 pub const TOKEN_BYTES_MAX: usize = 256 * 1024;
 const MAC_BYTES: usize = 32;
-/// Why a token of another cluster is refused. Those of this one are refused for other reasons: whoever has such a
-/// token can log in by his password.
+/// The error message for a token of another cluster. Tokens of this cluster are rejected with other
+/// messages, since their holders can log in with a password.
 pub const STRANGE: &str =
     "the account's token is not of this cluster; remove the identity file or choose another";
 
 impl Token {
-    /// The token as bytes, with its MAC.
+    /// Encodes the token and appends its MAC.
     pub fn seal(&self, key: &TokenKey) -> Vec<u8> {
         let mut bytes = crate::types::written(self);
         if let Some(given) = &self.given {
@@ -102,7 +103,7 @@ impl Token {
         bytes
     }
 
-    /// Reads a token; `None` if this cluster did not write it.
+    /// Verifies and decodes a token. Returns `None` if this cluster did not issue it.
     pub fn open(bytes: &[u8], key: &TokenKey, cluster: ClusterId) -> Option<Self> {
         if bytes.len() > TOKEN_BYTES_MAX {
             return None;
@@ -131,7 +132,7 @@ impl Token {
         let (token, rest) = postcard::take_from_bytes::<Self>(body).ok()?;
         let given = match rest {
             [] => None,
-            // A newer version may say more behind it.
+            // A newer version may append more fields.
             rest => Some(postcard::take_from_bytes(rest).ok()?.0),
         };
         Some(Self { given, ..token })
@@ -161,7 +162,7 @@ mod tests {
     struct Released(ClusterId, AccountId, Vector, Hlc);
 
     #[test]
-    fn a_token_of_an_account_with_a_password_goes_on_behind_what_released_servers_read() {
+    fn login_claims_follow_what_released_servers_read() {
         let plain = token();
         let named = Token { given: Some(given()), ..token() };
         let [plain_bytes, named_bytes] = [&plain, &named].map(|token| token.seal(&KEY));
@@ -174,18 +175,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_signed_for_one_purpose_says_nothing_in_another() {
+    fn purposes_separate_signatures() {
         let signed = [("a", "x"), ("b", "x"), ("a", "y")]
             .map(|(purpose, bytes)| KEY.sign(purpose, bytes.as_bytes()));
         let different: std::collections::BTreeSet<u128> = signed.into_iter().collect();
         assert_eq!((different.len(), KEY.sign("a", b"x")), (3, signed[0]));
-        // Sixteen bytes, all of them used.
+        // All sixteen bytes are used.
         let used = signed.iter().fold(0, |bits, signed| bits | signed);
         assert!(used.to_be_bytes().iter().all(|byte| *byte != 0));
     }
 
     #[test]
-    fn an_address_is_one_in_both_of_its_forms_and_that_of_a_network_in_ipv6() {
+    fn address_hash_unifies_mapped_ipv4_and_ipv6_networks() {
         let address = |text: &str| KEY.address(text.parse().unwrap());
         assert_eq!(address("10.0.0.1"), address("::ffff:10.0.0.1"));
         assert_eq!(address("2001:db8::1"), address("2001:db8::ffff:2"));
@@ -211,7 +212,7 @@ mod tests {
         }
 
         #[test]
-        fn no_bytes_make_it_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
+        fn arbitrary_bytes_do_not_panic(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
             prop_assert_eq!(Token::open(&bytes, &KEY, CLUSTER), None);
         }
     }
@@ -225,10 +226,10 @@ mod tests {
         };
         let each = sealed(2).len() - sealed(1).len();
         let most = u128::try_from((TOKEN_BYTES_MAX - sealed(0).len()) / each).unwrap();
-        // Lengths grow by a byte or two at powers of two: walk to the last that fits.
+        // Lengths grow by a byte or two at powers of two, so search for the last that fits.
         let last = (0..200).map(|less| most - less).find(|n| sealed(*n).len() <= TOKEN_BYTES_MAX);
         let last = last.unwrap();
-        // A number above 127 takes a byte more: fill it up to the last one.
+        // A number above 127 takes an extra byte. Use that to reach the limit exactly.
         let filled = |bytes: usize| {
             let upto = |n: u128| if n <= bytes as u128 { 200 } else { 1 };
             let vector = (1..=last)

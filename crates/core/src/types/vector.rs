@@ -1,7 +1,7 @@
-//! How much of every log a server, a client or a message covers: one number a log.
+//! Version vectors: how much of each log a server, a client or a message covers.
 //!
-//! Every server holds a contiguous prefix of every log, so this is the whole state of
-//! replication; there are no gap lists anywhere.
+//! Every server holds a contiguous prefix of every log, so one number per log is the whole
+//! replication state. There are no gap lists.
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::types::id::{EventId, Log};
 
-/// Log → how many of its events are covered, from the first. Logs of which nothing is covered are
-/// not named, whatever came from the wire.
+/// Maps each log to the length of its covered prefix. Logs with nothing covered are omitted, even
+/// if they were present on the wire.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(from = "BTreeMap<Log, u64>")]
 pub struct Vector(BTreeMap<Log, u64>);
@@ -43,7 +43,7 @@ impl Vector {
         other.0.iter().all(|(log, upto)| *upto <= self.upto(*log))
     }
 
-    /// Covers at least `upto` of `log` from now on. Tells whether that was news.
+    /// Extends the coverage of `log` to at least `upto`. Returns whether it grew.
     pub fn raise(&mut self, log: Log, upto: u64) -> bool {
         if upto == 0 || upto <= self.upto(log) {
             return false;
@@ -64,7 +64,7 @@ impl Vector {
         self.0.iter().map(|(log, upto)| (*log, *upto))
     }
 
-    /// How many logs are named.
+    /// The number of logs.
     pub fn len(&self) -> usize {
         self.0.len()
     }
@@ -135,7 +135,7 @@ mod tests {
         }
 
         #[test]
-        fn a_vector_names_what_it_covers_and_nothing_else(a in vector(), seq in 0u64..12) {
+        fn vector_lists_exactly_what_it_covers(a in vector(), seq in 0u64..12) {
             prop_assert_eq!(a.len(), a.iter().count());
             prop_assert_eq!(a.is_empty(), a.iter().next().is_none());
             for (log, upto) in a.iter() {

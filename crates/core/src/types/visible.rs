@@ -1,11 +1,11 @@
-//! Characters that nobody sees: in a name they would let two people look the same.
+//! Invisible characters, which would let two different names look the same.
 //!
-//! Letters of different scripts that look alike (a Latin and a Cyrillic `a`) are not told apart here:
-//! whoever must be sure compares accounts. Spellings of one name are [`super::name`]'s.
+//! Homoglyphs (such as a Latin and a Cyrillic `a`) are not handled here. Compare accounts where
+//! certainty matters. [`super::name`] handles equivalent spellings of one name.
 
-/// Whether a character shows nothing, so that two names with and without it look the same: blanks,
-/// control characters, Unicode's `Default_Ignorable_Code_Point` (a property that changes only
-/// within the ranges reserved for it), and the three signs that are drawn as a blank.
+/// Whether a character is invisible: whitespace, control characters, Unicode's
+/// `Default_Ignorable_Code_Point` (which changes only within reserved ranges), and three symbols
+/// that render as blanks.
 pub fn is_invisible(c: char) -> bool {
     c.is_whitespace()
         || c.is_control()
@@ -15,12 +15,11 @@ pub fn is_invisible(c: char) -> bool {
             | '\u{2060}'..='\u{206f}' | '\u{3164}' | '\u{fe00}'..='\u{fe0f}' | '\u{feff}'
             | '\u{ffa0}' | '\u{fff0}'..='\u{fff8}' | '\u{1bca0}'..='\u{1bca3}'
             | '\u{1d173}'..='\u{1d17a}' | '\u{e0000}'..='\u{e0fff}')
-        // Interlinear marks; the blank of Braille; a note without its head.
+        // Interlinear annotation marks, the Braille blank and the null notehead.
         || matches!(c, '\u{fff9}'..='\u{fffb}' | '\u{2800}' | '\u{1d159}')
 }
 
-/// Whether a character shows nothing itself, but changes how the text around it is shown: its direction, or where a
-/// line may break.
+/// Whether an invisible character affects the direction or line breaks of the surrounding text.
 pub const fn changes_neighbours(c: char) -> bool {
     matches!(c,
         '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}'
@@ -32,7 +31,7 @@ mod tests {
     use crate::wire::session::{check_nick, check_room, check_text};
 
     #[test]
-    fn what_nobody_sees_is_in_no_name() {
+    fn names_reject_invisible_characters() {
         let unseen = [
             '\u{ad}',
             '\u{fe0f}',
@@ -72,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_person_given_for_a_room_is_told_so() {
+    fn user_name_given_as_room_is_explained() {
         let why = check_room("@dana").unwrap_err();
         assert!(why.contains("\"@dana\" is a user, not a room"), "{why}");
     }

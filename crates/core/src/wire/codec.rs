@@ -1,20 +1,20 @@
-//! How a numbered family of frames is written: one byte of kind, a postcard body.
+//! Frame encoding: one byte for the kind, followed by a postcard body.
 //!
-//! A kind that this version does not know is skipped by its length ([`DecodeError::Unknown`] is not an offence); a body
-//! that does not parse is one. A [`Raw`] body is handed on to whoever knows what it means. The reader of the stream
-//! checks the length before it allocates: [`FRAME_BYTES_MAX`].
+//! An unknown kind is skipped by its length ([`DecodeError::Unknown`] is not a protocol violation),
+//! but a malformed body is a violation. A [`Raw`] body is passed on to the code that understands
+//! it. The stream reader checks the length against [`FRAME_BYTES_MAX`] before it allocates.
 
 use std::fmt;
 
-/// The most bytes that a frame may have, its kind included.
+/// The maximum size of a frame in bytes, including its kind.
 pub const FRAME_BYTES_MAX: usize = 1024 * 1024;
 
-/// Why bytes are not a frame.
+/// Why a frame could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DecodeError {
-    /// A kind of a newer version: skip it.
+    /// The kind belongs to a newer version. Skip the frame.
     Unknown(u8),
-    /// A known kind whose body does not parse: the sender is at fault, close the connection.
+    /// The body of a known kind is malformed. Close the connection.
     Malformed(u8),
 }
 
@@ -40,19 +40,19 @@ pub trait Wire: Sized {
     /// Appends the body, without kind and length.
     fn encode_body(&self, to: &mut Vec<u8>);
 
-    /// Reads a body of that kind; all of it must be used.
+    /// Decodes a body of the given kind, which must be consumed entirely.
     ///
     /// # Errors
-    /// See [`DecodeError`]; nothing is allocated beyond a small multiple of `body`.
+    /// See [`DecodeError`]. Allocation is limited to a small multiple of the size of `body`.
     fn decode(kind: u8, body: &[u8]) -> Result<Self, DecodeError>;
 }
 
-/// What a frame has behind its kind.
+/// The body of a frame.
 pub(crate) trait Payload: Sized {
-    /// Writes it behind what is there.
+    /// Appends the encoded body to `to`.
     fn append(&self, to: &mut Vec<u8>);
 
-    /// Reads all of a body of that kind.
+    /// Decodes an entire body.
     fn parse(kind: u8, body: &[u8]) -> Result<Self, DecodeError>;
 }
 
@@ -66,11 +66,11 @@ impl<T: serde::Serialize + serde::de::DeserializeOwned> Payload for T {
     }
 }
 
-/// A body as it travels. What it means is not the wire's affair.
+/// An undecoded body, which the wire layer does not interpret.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Raw(pub Vec<u8>);
 
-// No serde for it: its length is the frame's.
+// This bypasses serde, because the frame already gives the length.
 impl Payload for Raw {
     fn append(&self, to: &mut Vec<u8>) {
         to.extend_from_slice(&self.0);
@@ -122,7 +122,7 @@ fn append<T: serde::Serialize>(body: &T, to: &mut Vec<u8>) {
     let before = to.len();
     match postcard::to_extend(body, std::mem::take(to)) {
         Ok(bytes) => *to = bytes,
-        // Plain data into a vector: postcard has nothing to fail on.
+        // Postcard cannot fail when writing plain data to a vector.
         Err(_) => debug_assert_eq!(before, 0, "a frame that cannot be encoded"),
     }
 }
@@ -139,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_body_follows_what_is_there_and_is_read_to_its_end() {
+    fn body_is_appended_and_parsed_exactly() {
         let mut bytes = vec![9];
         append(&(7u8, 300u16), &mut bytes);
         assert_eq!(bytes, [9, 7, 0xac, 2]);
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn as_many_prefixes_as_may_be_told_at_once_fit_a_frame() {
+    fn largest_haves_fits_a_frame() {
         use crate::types::id::{Log, Origin, SEQ_MAX};
         use crate::wire::frame::{Frame, HAVES_MAX, Have, Haves};
         let log = Log { shard: u16::MAX, ..Log::of(Origin::new(u128::MAX)) };

@@ -1,8 +1,8 @@
-//! What servers say to each other.
+//! The frames of the server-to-server protocol.
 //!
-//! `Have` is at once Plumtree's IHAVE, the acknowledgement of replication and the anti-entropy
-//! digest; `Want` is at once graft, gap repair and catch-up (Leitao, Pereira, Rodrigues:
-//! Epidemic Broadcast Trees, 2007). The table of kinds is in `docs/protocol.md`.
+//! `Have` serves as Plumtree's IHAVE, the replication acknowledgement and the anti-entropy digest.
+//! `Want` serves as graft, gap repair and catch-up (Leitao, Pereira, Rodrigues: Epidemic Broadcast
+//! Trees, 2007). `docs/protocol.md` has the table of kinds.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,25 +15,25 @@ use crate::types::server::ServerState;
 use crate::types::standing::Standing;
 use crate::wire::{DecodeError, wire};
 
-/// Which stream of a link a frame travels on. Control goes first, the others share the link. Order holds within a
-/// class.
+/// The stream of a link that carries a frame. Control has priority and the others share the link.
+/// Order is preserved within a class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Class {
     /// Small and urgent: `Have`, `Want`, pings.
     Control,
     /// New events.
     Live,
-    /// Who is where.
+    /// User presence.
     Presence,
     /// Repair of what was missed.
     CatchUp,
 }
 
 impl Class {
-    /// All, the most urgent first.
+    /// All classes, the most urgent first.
     pub const ALL: [Self; 4] = [Self::Control, Self::Live, Self::Presence, Self::CatchUp];
 
-    /// The one for this class, of four that stand in the order of [`Self::ALL`].
+    /// Selects this class's element from an array in the order of [`Self::ALL`].
     pub fn of<T>(self, [control, live, presence, catch_up]: [T; 4]) -> T {
         match self {
             Self::Control => control,
@@ -44,62 +44,65 @@ impl Class {
     }
 }
 
-/// The most bytes of events in one frame (by [`Event::cost`]), unless a single event is larger. A frame counts only
-/// when all of it has come. Over 64 kbit/s one takes two seconds, so a link that breaks costs no more than that.
+/// The maximum bytes of events in one frame (by [`Event::cost`]), unless a single event is larger.
+/// A frame counts only once it has arrived completely. At 64 kbit/s one takes two seconds, so a
+/// broken link wastes no more than that.
 pub const EVENTS_BYTES_MAX: usize = 16 * 1024;
 
 wire! {
     /// A frame between servers.
     pub enum Frame {
-        /// The first frame on the control stream, once; who is speaking.
+        /// Identifies the sender. Sent once, as the first frame on the control stream.
         0 => Hello(Hello),
-        /// Are you there? Every 500 ms.
+        /// A liveness check, sent every 500 ms.
         1 => Ping(Ping),
-        /// I am.
+        /// The response to a ping.
         2 => Pong(Ping),
-        /// A hash of what I hold, contents included; answered with [`Frame::Vector`] if it differs
-        /// from yours.
+        /// A hash of everything that the sender holds, including contents. The receiver responds
+        /// with [`Frame::Vector`] if its own differs.
         3 => Digest(Digest),
-        /// All that I hold on disk, log by log.
+        /// Everything that the sender holds on disk, by log.
         4 => Vector(Haves),
-        /// What I hold on disk of the logs that changed.
+        /// What the sender holds on disk of the logs that changed.
         5 => Have(Haves),
-        /// Send me these.
+        /// Requests events.
         6 => Want(Want),
-        /// Stop pushing these logs to me (one direction only).
+        /// Asks the receiver to stop pushing these logs (one direction only).
         7 => Prune(Logs),
-        /// I dropped what was queued for you: pull, and ask to be pushed to when you are near.
+        /// The sender dropped its queue for the receiver, which should pull and ask for pushes
+        /// again once it has nearly caught up.
         8 => Lagging(Lagging),
-        /// I am about to stop.
+        /// The sender is about to stop.
         9 => Leaving(Leaving),
         /// New events, pushed.
         10 => Events(Events),
-        /// Events that were asked for.
+        /// Requested events.
         11 => Range(Range),
-        /// Who is attached to me.
+        /// The users attached to the sender.
         12 => Presence(PresenceUpdate),
-        /// Your disk holds less than it announced: it was rolled back, or is a copy.
+        /// The receiver's disk holds less than it announced: it was rolled back or is a copy.
         13 => RolledBack(RolledBack),
-        /// Your run goes on twice: I hold other events under the names of this log.
+        /// The receiver's run is duplicated: the sender holds different events under this log's
+        /// ids.
         14 => Forked(Logs),
-        /// How many clients are attached to me, and whether I take more.
+        /// How many clients are attached to the sender, and whether it accepts more.
         15 => Load(Load),
-        /// What people let others know, and nobody writes down.
+        /// Ephemeral events of users, which are never stored.
         16 => Words(Words),
-        /// Tell me once you have this event.
+        /// Asks to be notified once the receiver has this event.
         17 => Settle(Settle),
-        /// I have it, and this many events of my own.
+        /// Confirms the event and reports the length of the sender's own log.
         18 => Settled(Settled),
-        /// In place of a `Pong` while my time or yours is not that of the wall clock.
+        /// Replaces `Pong` while either side's cluster time differs from its wall clock.
         19 => TimePong(TimePong),
     }
 }
 
-/// Minor version of the protocol between servers; unknown frame kinds are skipped, unknown event
-/// kinds are kept and forwarded. The major version is in the ALPN (`chatty-s/1`).
+/// The minor version of the server-to-server protocol. Unknown frame kinds are skipped, and unknown
+/// event kinds are stored and forwarded. The major version is in the ALPN (`chatty-s/1`).
 ///
-/// It is also the newest format of a database that this program opens. So a release that adds a feature that
-/// keeps something, or another format, has a new one.
+/// It is also the newest database format that this program opens, so it increases with every
+/// release that adds a feature with stored data or changes the format.
 pub const SERVER_MINOR: u16 = 4;
 
 /// From this minor version on a server applies a [`Change`](crate::types::event::Change). An older one
@@ -112,7 +115,7 @@ pub const SETTLES_FROM: u16 = 3;
 /// From this minor version on a server reads a [`TimePong`]. An older one always gets a plain `Pong`.
 pub const TIME_PONGS_FROM: u16 = 4;
 
-/// Who is speaking, beyond what the certificate says. The connection's driver reads it.
+/// Identifies the sender beyond its certificate. The connection's driver reads it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Hello {
     /// The sender's [`SERVER_MINOR`].
@@ -123,28 +126,28 @@ pub struct Hello {
     pub wall_ms: u64,
     /// Where it listens, host:port.
     pub addr: String,
-    /// How much the sender's disk can be trusted.
+    /// The health of the sender's disk.
     pub standing: Standing,
-    /// What all servers are to have configured alike; from minor version 1 on.
+    /// The settings that must be equal on all servers. Present from minor version 1.
     pub common: Option<Common>,
 }
 
-/// What all servers of a cluster are to have in their configurations.
+/// The settings that must be equal on all servers of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Common {
     /// The servers whose disks count. With other voters, *replicated* means something else.
     pub voters: BTreeSet<Slot>,
-    /// How long rooms without a policy of their own keep their messages. If the servers differ, the one that sets a
-    /// room's floor decides.
+    /// The default retention policy of rooms. If servers differ, the one that sets a room's cutoff
+    /// decides.
     pub retention: Retention,
 }
 
 impl Hello {
-    /// Reads the body of a `Hello`. Unlike any other frame it may go on behind the fields that this
-    /// version knows: newer versions append theirs.
+    /// Decodes the body of a `Hello`. Unlike other frames it may have trailing bytes, because newer
+    /// versions append fields.
     ///
     /// # Errors
-    /// The known fields do not parse.
+    /// The known fields are malformed.
     pub fn decode(body: &[u8]) -> Result<Self, DecodeError> {
         let malformed = |_| DecodeError::Malformed(0);
         let (first, rest) = postcard::take_from_bytes(body).map_err(malformed)?;
@@ -160,7 +163,7 @@ impl Hello {
 /// A ping or its answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Ping {
-    /// The pinger's steady clock, echoed in the answer.
+    /// The pinger's monotonic clock, echoed in the response.
     pub sent_micros: u64,
     /// The sender's max(cluster time, hybrid clock) in milliseconds: what the clock fence compares.
     pub clock_ms: u64,
@@ -173,7 +176,8 @@ pub struct TimePong {
     pub pong: Ping,
     /// The sender's wall clock, unix milliseconds.
     pub wall_ms: u64,
-    /// The time that a majority last agreed on, advanced by the sender's steady clock; 0 if unknown.
+    /// The time that a majority last agreed on, advanced by the sender's monotonic clock, or 0 if
+    /// unknown.
     pub agreed_ms: u64,
 }
 
@@ -184,7 +188,8 @@ impl From<Ping> for TimePong {
     }
 }
 
-/// Eight bytes over all that the sender holds on disk, contents included: [`Digest::of`].
+/// An 8-byte hash of everything that the sender holds on disk, including contents. See
+/// [`Digest::of`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Digest {
     /// The hash.
@@ -192,8 +197,8 @@ pub struct Digest {
 }
 
 impl Digest {
-    /// Equal for equal prefixes with equal chains, given by log. An event that was erased here and not
-    /// there makes no difference: it keeps its place in the chain.
+    /// Hashes log prefixes and their chain values, given in log order. Erased events make no
+    /// difference, since erasing preserves the chain.
     pub fn of(haves: impl IntoIterator<Item = Have>) -> Self {
         let mut hasher = blake3::Hasher::new();
         for Have { log, upto, chain } in haves {
@@ -209,7 +214,7 @@ impl Digest {
 /// A durable prefix of one log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Have {
-    /// Of which log.
+    /// The log.
     pub log: Log,
     /// Its first `upto` events are fsynced at the sender.
     pub upto: u64,
@@ -220,33 +225,33 @@ pub struct Have {
 /// Up to [`HAVES_MAX`] durable prefixes. A [`Frame::Vector`] that is full continues in the next.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Haves {
-    /// One entry a log.
+    /// One entry per log.
     pub haves: Vec<Have>,
 }
 
-/// The most entries in one [`Haves`]. Longer lists travel as several frames.
+/// The maximum number of entries in one [`Haves`]. Longer lists use several frames.
 pub const HAVES_MAX: usize = 8192;
 
-/// What some people let others know: how far they have read, that they are away.
+/// A batch of ephemeral events, such as read positions and away status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Words {
-    /// Up to [`WORDS_MAX`] of them.
+    /// Up to [`EPHEMERAL_BATCH_MAX`] events.
     pub words: Vec<Word>,
 }
 
-/// The most entries in one [`Words`]. Longer lists travel as several frames.
+/// The maximum number of entries in one [`EphemeralBatch`]. Longer lists use several frames.
 pub const WORDS_MAX: usize = 1024;
 
-/// One of them. The wire knows its number and its bytes; what they mean stands in `chat`.
+/// An encoded ephemeral event. The `chat` module interprets its number and bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Word {
-    /// Who.
+    /// The user that it comes from.
     pub account: AccountId,
-    /// Where; 0 if it is of no room.
+    /// Its room, or 0 for none.
     pub room: RoomId,
-    /// What it is.
+    /// Its type.
     pub number: u16,
-    /// As `chat` writes it.
+    /// The payload, encoded by `chat`.
     #[serde(with = "serde_bytes")]
     pub what: Vec<u8>,
 }
@@ -254,7 +259,7 @@ pub struct Word {
 /// A request for events `from..=to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Want {
-    /// Of which log.
+    /// The log.
     pub log: Log,
     /// The first wanted.
     pub from: u64,
@@ -273,25 +278,25 @@ pub enum Push {
     Start,
 }
 
-/// Some logs.
+/// A list of logs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Logs {
-    /// Which.
+    /// The logs.
     pub logs: Vec<Log>,
 }
 
-/// No content.
+/// The empty body of [`Frame::Lagging`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Lagging {}
 
-/// No content.
+/// The empty body of [`Frame::Leaving`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Leaving {}
 
-/// The first of what is missing.
+/// The first log found to be missing events on a rolled-back disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RolledBack {
-    /// Of which log.
+    /// The log.
     pub log: Log,
     /// Events of it that the disk announced once.
     pub announced: u64,
@@ -302,22 +307,22 @@ pub struct RolledBack {
 /// New events `base ..= base + events.len() - 1` of a log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Events {
-    /// Of which log.
+    /// The log.
     pub log: Log,
     /// Sequence number of the first.
     pub base: u64,
     /// How many servers relayed them before: 0 from the log's own server.
     pub hops: u8,
-    /// In order.
+    /// The events, in order.
     pub events: Vec<Arc<Event>>,
-    /// The chain at the last.
+    /// The hash chain at the last event.
     pub chain: u64,
 }
 
-/// Events that were asked for; the same shape, without hops.
+/// Requested events. Like [`Events`], but without a hop count.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Range {
-    /// Of which log.
+    /// The log.
     pub log: Log,
     /// Sequence number of the first.
     pub base: u64,
@@ -325,42 +330,44 @@ pub struct Range {
     pub events: Vec<Arc<Event>>,
     /// The chain at the last (0 if empty).
     pub chain: u64,
-    /// Whether this answers the `Want` as far as the sender will: ask again for more.
+    /// Whether this ends the response to the `Want`. Send another for more.
     pub done: bool,
 }
 
-/// Changes in who is attached to the sender. Version n+1 follows n; a `full` one starts anew.
+/// Changes to the users attached to the sender. Updates apply in order, and a `full` one replaces
+/// all earlier ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct PresenceUpdate {
-    /// Whether `here` is everybody, or what changed.
+    /// Whether `here` lists everyone or only the changes.
     pub full: bool,
-    /// Now open: accounts and the rooms they have open here (`None`: just attached).
+    /// Accounts and the rooms that they now have open on the sender (`None`: attached only).
     pub here: Vec<(AccountId, Option<RoomId>)>,
-    /// No longer.
+    /// Entries that no longer apply.
     pub gone: Vec<(AccountId, Option<RoomId>)>,
 }
 
-/// A question that is answered with [`Settled`], once the event was received. It need not be on the disk.
+/// Requests a [`Settled`] once the event has been received. It need not be on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Settle {
-    /// Which event.
+    /// The event.
     pub event: EventId,
 }
 
-/// The answer to a [`Settle`]. What its sender accepts from then on it accepts knowing the event.
+/// The response to a [`Settle`]. Everything that its sender accepts afterwards takes the event into
+/// account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Settled {
-    /// Which event.
+    /// The event.
     pub event: EventId,
-    /// Events in the log of the sender's own run by then.
+    /// The length of the sender's own log at that point.
     pub own: u64,
 }
 
-/// What a server tells of its clients with a ping, when it changed; from minor version 2 on. One that
-/// never told it takes no part in spreading clients.
+/// A server's client load, sent with a ping when it has changed, from minor version 2. A server
+/// that never sends it takes no part in load balancing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Load {
-    /// Accounts attached: many sessions of one are one client.
+    /// The number of attached accounts. Several sessions of one account count once.
     pub clients: u32,
     /// What the server can do.
     pub state: ServerState,
@@ -389,7 +396,7 @@ mod tests {
         body.push(1);
         assert_eq!(Hello::decode(&body), Ok(hello.clone()), "a newer one goes on");
 
-        // The first one ended earlier.
+        // Minor version 0 had fewer fields.
         (hello.minor, hello.common) = (0, None);
         let mut body = postcard::to_allocvec(&hello).unwrap();
         body.pop();

@@ -1,5 +1,5 @@
-//! What is said between servers, and between a server and its clients, as bytes. What it means is
-//! decided elsewhere.
+//! The wire formats between servers, and between a server and its clients. Their meaning is decided
+//! elsewhere.
 
 pub mod codec;
 pub mod stream;

@@ -1,27 +1,27 @@
-//! How frames stand in the stream of a client or a server: `u32` length (big-endian, of kind and body), `u8`
-//! kind, body. Whoever has the bytes decides how they come, and where they are kept.
+//! Stream framing for clients and servers: a big-endian `u32` length (of kind and body), a `u8`
+//! kind, then the body. The caller does the I/O and buffering.
 
 use super::FRAME_BYTES_MAX;
 
-/// The length in front.
+/// The size of the length prefix.
 pub const LENGTH_BYTES: usize = 4;
 
-/// Why bytes are not the beginning of a frame. The sender is at fault: close the connection.
+/// An invalid length prefix. This is a protocol violation, so close the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BadLength {
-    /// More than is allowed.
+    /// The length exceeds the limit.
     TooLong {
-        /// What was announced.
+        /// The announced length.
         length: u32,
-        /// What is allowed.
+        /// The limit.
         max: usize,
     },
-    /// A length of 0: not even a kind.
+    /// The length is 0, which leaves no room for a kind.
     Empty,
 }
 
-/// How many bytes of kind and body follow the length of the first frame, once all of them are there. A length
-/// above `max` is refused before anything is kept for it.
+/// Returns the length of the first frame's kind and body once it has arrived completely. A length
+/// above `max` is rejected before anything is buffered for it.
 ///
 /// # Errors
 /// See [`BadLength`].
@@ -35,7 +35,7 @@ pub fn whole(bytes: &[u8], max: usize) -> Result<Option<usize>, BadLength> {
     }
 }
 
-/// What stands in front of this many bytes of kind and body; `None` if they are too long for a frame.
+/// The prefix for a frame of `length` bytes of kind and body, or `None` if that is too long.
 pub fn head(length: usize) -> Option<[u8; LENGTH_BYTES]> {
     let written = u32::try_from(length).ok().filter(|_| length <= FRAME_BYTES_MAX);
     written.map(u32::to_be_bytes)
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_length_that_no_frame_has_is_refused_before_its_bytes_come() {
+    fn invalid_length_is_rejected_before_the_body_arrives() {
         assert_eq!(whole(&[0, 0, 0, 9], 8), Err(BadLength::TooLong { length: 9, max: 8 }));
         assert_eq!(whole(&[0; 4], 8), Err(BadLength::Empty));
         assert_eq!(head(FRAME_BYTES_MAX + 1), None);

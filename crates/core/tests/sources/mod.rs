@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::{fs, io};
 
-/// The files below a folder of `crates`, but for those of tests: the path of each from there on, and its text.
+/// The non-test files below a folder of `crates`, each with its relative path and its text.
 ///
 /// # Errors
-/// One cannot be read.
+/// A file cannot be read.
 pub fn sources(folder: &str) -> io::Result<Vec<(String, String)>> {
     let top = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(folder);
     let is_of_tests = |path: &Path| {

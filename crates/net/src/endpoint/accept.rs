@@ -1,4 +1,4 @@
-//! Accepting: handshakes in tasks of their own, and who may pass.
+//! Accepts connections: runs each handshake in its own task and authenticates peers.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -18,13 +18,13 @@ use super::{NotAMember, config, read};
 use crate::pki::Identity;
 use crate::tls::{ALPN_SERVER, ServerTls};
 
-/// Time limit of a handshake: several round trips around the world, with losses.
+/// The handshake timeout: several round trips around the world, allowing for packet loss.
 const HANDSHAKE_LIMIT: Duration = Duration::from_secs(5);
-/// The same refusal is logged once in this time.
+/// The same refusal is logged at most once in this interval.
 const SAME_LINE: Duration = Duration::from_secs(60);
-/// The most different refusals that are logged in that time.
+/// The maximum number of distinct refusals logged in that interval.
 const LINES: usize = 64;
-/// What a server says first to a peer that it admits.
+/// The first message that a server sends to a peer it admits.
 pub(super) const ADMITTED: &[u8] = b"admitted";
 
 /// A connection after its handshake.
@@ -34,10 +34,10 @@ pub enum Accepted {
     Peer {
         /// The connection.
         connection: Connection,
-        /// Who it is, by its certificate.
+        /// The identity in its certificate.
         identity: Identity,
     },
-    /// A client, of which nothing is known.
+    /// An unauthenticated client.
     Client {
         /// The connection.
         connection: Connection,
@@ -52,7 +52,7 @@ pub(super) fn spawn(
 ) -> (AbortHandle, mpsc::Receiver<Accepted>) {
     let (done, accepted) = mpsc::channel(1);
     let task = tokio::spawn(async move {
-        // Dropped with this task, and all handshakes with it.
+        // Dropping this set with the task aborts all handshakes.
         let mut handshakes = JoinSet::new();
         let told = Arc::new(Mutex::new(Told::default()));
         while let Some(incoming) = endpoint.accept().await {
@@ -60,7 +60,8 @@ pub(super) fn spawn(
             if let Some((incoming, place)) = admit(incoming, &slots) {
                 let handshake = handshake(incoming, read(&tls).cluster, done.clone(), told.clone());
                 handshakes.spawn(async move {
-                    // Also while nobody takes its connection from [`super::Endpoint::accept`].
+                    // The permit is also held while the connection waits for
+                    // [`super::Endpoint::accept`].
                     let _place = place;
                     handshake.await;
                 });
@@ -70,12 +71,12 @@ pub(super) fn spawn(
     (task.abort_handle(), accepted)
 }
 
-/// Whether there is a place for one more; if not, it is told so.
+/// Acquires a handshake permit, or answers with a retry or a refusal.
 fn admit(incoming: Incoming, slots: &Slots) -> Option<(Incoming, Place)> {
     match slots.ask(incoming.remote_address(), incoming.remote_address_validated()) {
         Verdict::Take(place) => Some((incoming, place)),
         Verdict::Prove if incoming.may_retry() => {
-            // It cannot fail: it may retry.
+            // This cannot fail, because `may_retry` is true.
             let _ = incoming.retry();
             None
         }
@@ -111,14 +112,14 @@ async fn handshake(
     }
 }
 
-/// What was logged lately: those who are refused try again and again.
+/// Recently logged refusals. Refused peers retry constantly, which would flood the log.
 #[derive(Debug, Default)]
 struct Told(BTreeMap<Line, Instant>);
 
 type Line = (SocketAddr, Option<&'static str>);
 
 impl Told {
-    /// Whether a line is worth logging. With too many different ones, no more are.
+    /// Whether to log this refusal. Once there are too many distinct ones, no more are logged.
     fn is_news(&mut self, now: Instant, line: Line) -> bool {
         self.0.retain(|_, at| now.saturating_duration_since(*at) < SAME_LINE);
         if self.0.len() >= LINES || self.0.contains_key(&line) {
@@ -142,7 +143,7 @@ enum Refused {
 }
 
 impl Refused {
-    /// What to do about a certificate that was not taken, by us or by them.
+    /// Advice for the operator when either side rejected a certificate.
     fn advice(&self) -> Option<&'static str> {
         let expired = TransportErrorCode::crypto(EXPIRED_ALERT);
         match self {
@@ -190,7 +191,7 @@ async fn complete(incoming: Incoming, cluster: ClusterId) -> Result<Accepted, Re
     config::admit_server(&connection);
     let mut word = connection.open_uni().await?;
     word.write_all(ADMITTED).await?;
-    // It is not closed: it was opened a line ago.
+    // The stream was just opened, so it cannot be closed.
     let _ = word.finish();
     Ok(Accepted::Peer { connection, identity })
 }
@@ -203,7 +204,7 @@ fn speaks_server(connection: &Connection) -> bool {
         .is_some_and(|protocol| protocol == ALPN_SERVER)
 }
 
-/// Who is at the other end. TLS has verified the certificate, if there is one.
+/// Returns the peer's identity. TLS has already verified the certificate, if there is one.
 pub(super) fn identity(
     connection: &Connection,
     cluster: ClusterId,

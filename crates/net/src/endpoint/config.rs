@@ -1,4 +1,5 @@
-//! What differs from quinn's defaults, and why. Everything else was measured to be best as it is.
+//! QUIC settings that differ from quinn's defaults, with the reasons. Measurements showed the other
+//! defaults to be best.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, UdpSocket};
@@ -19,42 +20,43 @@ use crate::tls::ServerTls;
 
 /// Default buffers of 208 KiB lose 0.3 to 1.5 % of packets on loopback at full rate, these none.
 const SOCKET_BUFFER_BYTES: usize = 4 << 20;
-/// A connection is over after this long without a packet.
+/// A connection times out after this long without a packet.
 const IDLE_MAX: Duration = Duration::from_secs(10);
-/// Three lost in a row do not end a connection.
+/// Short enough that three lost keep-alives in a row do not end a connection.
 const KEEP_ALIVE: Duration = Duration::from_millis(2500);
-/// What the other side may send on a stream before we read it: 100 Mbit/s at 100 ms. With the
-/// number of streams it bounds what a connection makes us hold.
+/// The receive window of a stream: 100 Mbit/s at 100 ms. Together with the stream count, it bounds
+/// the memory of a connection.
 const STREAM_BYTES: u32 = 1_250_000;
 /// How many packets one acknowledgement covers, unless 25 ms pass first (draft-ietf-quic-ack-frequency). By default it
 /// covers two: a burst of four packets caused two acknowledgements, and these were half of all packets of a busy
 /// server.
 const PACKETS_AN_ACK: u32 = 10;
-/// A packet counts as lost once this many later ones have come, or once a later one has come and this many round trips
-/// have passed since it was sent. With the defaults of 3 and 9/8 (RFC 9002, section 6.1), nearly every burst counted as
-/// lost on a long way on which packets take 60 to 140 ms by turns. So the window stayed at its least, two packets a
-/// round trip, until a server was thousands of events behind.
+/// A packet counts as lost once this many later packets have arrived, or once a later packet has
+/// arrived and this many round trips have passed. With the defaults of 3 and 9/8 (RFC 9002, section
+/// 6.1), nearly every burst counted as lost on a path whose delay alternates between 60 and 140 ms.
+/// The congestion window stayed at its minimum of two packets per round trip, until a server was
+/// thousands of events behind.
 const REORDERED_PACKETS: u32 = 128;
 const REORDERED_ROUND_TRIPS: f32 = 2.0;
-/// A restarted server tells clients that their connections are gone, one after the other with this pause: 20,000 in a
-/// second, all that a full server had. By default the pause is 20 ms, and the last of them would hear it after minutes.
-/// Each reset is shorter than the packet it answers, so nobody gains by asking for them.
+/// The minimum interval between stateless resets. A restarted server can reset the 20,000 clients
+/// of a full server in a second; with the default of 20 ms it would take minutes. Each reset is
+/// shorter than the packet it answers, so resets cannot be used for amplification.
 const RESETS_APART: Duration = Duration::from_micros(50);
-/// A client opens one stream, of two directions.
+/// A client opens one bidirectional stream.
 const CLIENT_STREAMS: u32 = 1;
-/// What a client may send before we read it: 5 Mbit/s at 100 ms.
+/// The receive window for a client: 5 Mbit/s at 100 ms.
 const CLIENT_RECEIVE_BYTES: u32 = 64 << 10;
-/// What we keep for a client until it acknowledges it: 20 Mbit/s at 100 ms. There may be one copy of it for each
-/// client. What still waits to be sent is shared by all clients that get it.
+/// The send window for a client: 20 Mbit/s at 100 ms. Each client may need its own copy of
+/// unacknowledged data, whereas data that is still queued is shared between its recipients.
 const CLIENT_SEND_BYTES: u64 = 256 << 10;
-/// The same for each of many clients at one address, which together could make us hold gigabytes:
-/// 2.5 Mbit/s at 100 ms.
+/// The send window for each of many clients at one address, which together could otherwise use
+/// gigabytes: 2.5 Mbit/s at 100 ms.
 const CROWDED_SEND_BYTES: u64 = 32 << 10;
 /// A server opens one stream for the admission, if it accepted the connection, and one for each class.
 const SERVER_STREAMS: u32 = 5;
-/// As much as fits its streams.
+/// The sum of the stream windows.
 const SERVER_RECEIVE_BYTES: u32 = SERVER_STREAMS * STREAM_BYTES;
-/// To a server we send on four streams, over long ways: quinn's default.
+/// quinn's default, because links use four streams and may have long round trips.
 const SERVER_SEND_BYTES: u64 = 8 * STREAM_BYTES as u64;
 
 pub(super) fn bind(address: SocketAddr) -> Result<UdpSocket, BindError> {
@@ -69,7 +71,7 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     let all = address.is_ipv6() && address.ip().is_unspecified();
     let made = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP));
     let (socket, address) = match made {
-        // Some machines have no IPv6: all their addresses are of IPv4.
+        // On a machine without IPv6, the wildcard address means all IPv4 addresses.
         Err(_) if all => {
             let socket = Socket::new(Domain::IPV4, Type::DGRAM, Some(Protocol::UDP))?;
             (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
@@ -82,7 +84,7 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
             (socket, address)
         }
     };
-    // The system gives less if its limit is lower; then bursts lose packets, and nothing worse.
+    // The system caps the size at its own limit. That only causes packet loss in bursts.
     socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
     socket.bind(&address.into())?;
@@ -102,8 +104,8 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
-/// The part of a socket's buffer that was asked for: Linux doubles it for its own use, and reports the double
-/// (socket(7)).
+/// Returns the usable size of a socket buffer. Linux doubles the requested size for bookkeeping and
+/// reports the doubled value (socket(7)).
 fn usable(told: usize) -> usize {
     if cfg!(target_os = "linux") { told / 2 } else { told }
 }
@@ -116,7 +118,7 @@ pub(super) fn endpoint(
     over(HintSocket::new(socket)?, config, accepting)
 }
 
-/// An endpoint that only dials, whose hints come with those of `first`.
+/// Creates a dial-only endpoint that shares the hint channel of `first`.
 pub(super) fn beside(
     first: &HintSocket,
     socket: UdpSocket,
@@ -136,8 +138,8 @@ fn over(
     Ok((endpoint, socket))
 }
 
-/// Both the key of the reset tokens and that of the connection ids come from the secret: quinn
-/// drops a packet of an unknown connection in silence unless its id was made with the same key.
+/// Derives both the reset token key and the connection ID key from the secret. quinn silently drops
+/// a packet of an unknown connection unless its ID was generated with the same key.
 pub(super) fn server_endpoint(secret: &[u8; 32]) -> EndpointConfig {
     let secret = hmac::Key::new(hmac::HMAC_SHA256, secret);
     let reset = hmac::sign(&secret, b"chatty stateless reset");
@@ -154,7 +156,8 @@ fn connection_ids(secret: &hmac::Key) -> u64 {
     ids.as_ref().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
 }
 
-/// For all who connect, until they prove to be servers: what a client needs.
+/// The configuration for incoming connections. It has client limits until the peer proves to be a
+/// server.
 pub(super) fn accepting(tls: &ServerTls) -> ServerConfig {
     let mut config = ServerConfig::with_crypto(tls.accept.clone());
     let mut transport = transport();
@@ -166,19 +169,20 @@ pub(super) fn accepting(tls: &ServerTls) -> ServerConfig {
     config
 }
 
-/// Lets a server that connected have what a link needs.
+/// Raises a connection's limits to those of a link.
 pub(super) fn admit_server(connection: &Connection) {
     connection.set_max_concurrent_uni_streams(SERVER_STREAMS.into());
     connection.set_receive_window(SERVER_RECEIVE_BYTES.into());
     connection.set_send_window(SERVER_SEND_BYTES);
 }
 
-/// Keeps less for a client that is one of many at its address.
+/// Reduces the send window of a client that is one of many at its address.
 pub fn crowd(connection: &Connection) {
     connection.set_send_window(CROWDED_SEND_BYTES);
 }
 
-/// For dialling: the other side is a server, and has proved it before it may open a stream.
+/// The configuration for outgoing connections. The remote side is a server, and is authenticated
+/// before it can open a stream.
 pub(super) fn dialling(tls: Arc<QuicClientConfig>) -> ClientConfig {
     let mut config = ClientConfig::new(tls);
     let mut transport = transport();
@@ -200,7 +204,7 @@ fn transport() -> TransportConfig {
     transport.packet_threshold(REORDERED_PACKETS);
     transport.time_threshold(REORDERED_ROUND_TRIPS);
     transport.ack_frequency_config(Some(acks));
-    // Nothing here speaks in datagrams, so nobody fills a buffer with them.
+    // Datagrams are unused, so don't let anyone fill a buffer with them.
     transport.datagram_receive_buffer_size(None);
     transport
 }
@@ -215,7 +219,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_clients_of_a_full_server_hear_of_its_restart_within_a_second() {
+    fn restart_resets_all_clients_within_a_second() {
         let secret = [7; 32];
         let ids = connection_ids(&hmac::Key::new(hmac::HMAC_SHA256, &secret));
         let mut ids = HashedConnectionIdGenerator::from_key(ids);
@@ -226,7 +230,7 @@ mod tests {
 
         let told = (0..clients).filter(|n| {
             let now = began + Duration::from_secs(1) * *n / clients;
-            // A packet of a connection that the old process had.
+            // A packet for a connection of the old process.
             let packet = [&[0x40][..], &ids.generate_cid()[..], &[0; 40][..]].concat();
             let packet = BytesMut::from(&packet[..]);
             let answer = restarted.handle(now, client, None, None, packet, &mut Vec::new());
@@ -237,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn a_buffer_is_as_large_as_it_was_asked_for_unless_the_system_cut_it() {
+    fn usable_buffer_size_matches_the_request() {
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
         socket.set_recv_buffer_size(64 << 10).unwrap();
         assert_eq!(usable(socket.recv_buffer_size().unwrap()), 64 << 10);

@@ -1,4 +1,4 @@
-//! What can go wrong, and whose turn it is.
+//! Errors from binding, reloading and dialling, and connection close codes.
 
 use std::io;
 use std::net::SocketAddr;
@@ -9,70 +9,70 @@ use quinn::{ConnectError, ConnectionError, TransportErrorCode, VarInt};
 
 use crate::tls::CredentialsError;
 
-/// Why an endpoint was not made.
+/// Why an endpoint could not be created.
 #[derive(Debug, thiserror::Error)]
 pub enum BindError {
-    /// Another process has the port.
+    /// Another process is using the port.
     #[error("{address} is in use; is the server running already? Stop it or choose another port")]
     AddressInUse {
-        /// Where we tried.
+        /// The requested address.
         address: SocketAddr,
     },
-    /// It is no address of this machine, or not yet.
+    /// This machine does not have the address, or not yet.
     #[error(
         "this machine has no address {}; check `ip address` (a starting server waits until the address appears)",
         address.ip()
     )]
     NotHere {
-        /// Where we tried.
+        /// The requested address.
         address: SocketAddr,
     },
     /// The certificate and key cannot be used.
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
-    /// The system refuses the socket for another reason.
+    /// The socket could not be created for another reason.
     #[error("cannot listen on {address}: {source}")]
     Socket {
-        /// Where we tried.
+        /// The requested address.
         address: SocketAddr,
-        /// What the system says.
+        /// The system error.
         source: io::Error,
     },
 }
 
-/// Why a certificate was not taken; the old one stays.
+/// Why a new certificate was rejected. The old one stays in use.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum ReloadError {
-    /// A client has none.
+    /// The endpoint is a client, which has no certificate.
     #[error("a client has no certificate")]
     NotAServer,
-    /// It names another server.
+    /// The certificate belongs to another server.
     #[error("the certificate belongs to a different server ({certificate})")]
     OtherServer {
-        /// Which.
+        /// The server in the certificate.
         certificate: ServerId,
     },
-    /// It cannot be used.
+    /// The certificate or key is invalid.
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
 }
 
-/// Connections that did not finish in time.
+/// Some connections did not close in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{connections} connections are still open")]
 pub struct StillOpen {
-    /// How many.
+    /// The number of open connections.
     pub connections: usize,
 }
 
-/// Why a connection was closed, as a number for the other side; a text goes with it.
+/// The application error code sent when closing a connection, together with a reason string.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CloseCode {
-    /// The process stops: dial another server, or this one later.
+    /// The process is stopping: dial another server, or this one later.
     Stopping,
-    /// A server must show a certificate of the cluster.
+    /// A server did not present a certificate of the cluster.
     NotAMember,
-    /// What came first was not what this protocol begins with.
+    /// The first message was not the one that the protocol requires.
     Unintelligible,
 }
 
@@ -86,114 +86,114 @@ impl From<CloseCode> for VarInt {
     }
 }
 
-/// Why a dial brought no connection. Nothing is left open.
+/// Why a dial failed. Nothing is left open.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub enum DialError {
-    /// The name means nothing here.
+    /// The name cannot be resolved.
     #[error("{name} cannot be resolved ({reason}); check the server's address")]
     Unresolved {
-        /// With its port.
+        /// The host and port.
         name: String,
-        /// What the system says.
+        /// The system error.
         reason: String,
     },
-    /// Nobody listens there.
+    /// Nothing is listening at the address.
     #[error("nothing is listening on {address}; is the server running?")]
     Unreachable {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
     },
-    /// There is no way to that address from here.
+    /// This machine cannot send to the address.
     #[error("this machine cannot send to {address}: {reason}")]
     NoWay {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// What is missing.
+        /// The underlying error.
         reason: String,
     },
-    /// No answer.
+    /// The server did not respond in time.
     #[error("no answer from {address} in {limit:?}; is a firewall blocking UDP?")]
     TimedOut {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// How long we waited.
+        /// The timeout.
         limit: Duration,
     },
-    /// It showed no certificate that we trust.
+    /// The server presented no certificate that we trust.
     #[error(
         "{address} is not a server of this cluster ({reason}); check the address and the authority's \
          fingerprint or certificate"
     )]
     WrongCluster {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// What TLS says.
+        /// The TLS error.
         reason: String,
     },
-    /// Its certificate has ended, by our clock.
+    /// The server's certificate has expired according to our clock.
     #[error(
         "the certificate of {address} has expired according to this machine's clock ({reason}): check the \
          clock, then renew the certificate on that server (chatty-server renew)"
     )]
     OutOfTime {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// What TLS says.
+        /// The TLS error.
         reason: String,
     },
-    /// It does not trust our certificate.
+    /// The server does not trust our certificate.
     #[error(
         "{address} rejected our certificate ({reason}); if it has expired, renew it \
          (chatty-server renew), otherwise get one from that cluster's authority"
     )]
     CertificateRefused {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// What it says.
+        /// The reason that the server gave.
         reason: String,
     },
-    /// It has too much to do.
+    /// The server is overloaded.
     #[error("{address} is not accepting more connections; try again later")]
     Busy {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
     },
-    /// It closed the connection, with a code of the protocol (see [`CloseCode`]) and a text.
+    /// The server closed the connection with an application code (see [`CloseCode`]) and a reason.
     #[error("{address} refused: {reason} (code {code})")]
     Refused {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// The number.
+        /// The close code.
         code: u64,
-        /// The text.
+        /// The close reason.
         reason: String,
     },
-    /// It speaks something else.
+    /// The server uses another protocol or version.
     #[error("{address} runs an incompatible version of chatty; upgrade the older side")]
     Unintelligible {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
     },
-    /// A client has no certificate to show to a peer.
+    /// A client has no certificate to present to a peer.
     #[error("a client cannot dial as a server")]
     NotAServer,
     /// Our own endpoint is closed.
     #[error("this endpoint is closed")]
     Stopped,
-    /// There is no connection over TCP.
+    /// The TCP connection failed.
     #[error("connecting to {address} over TCP: {reason}")]
     Tcp {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// What the system or TLS says.
+        /// The system or TLS error.
         reason: String,
     },
     /// QUIC failed in another way.
     #[error("connecting to {address}: {error}")]
     Transport {
-        /// Where.
+        /// The dialled address.
         address: SocketAddr,
-        /// How.
+        /// The QUIC error.
         error: ConnectionError,
     },
 }
@@ -202,9 +202,9 @@ pub enum DialError {
 /// expired, unknown certificate; unknown authority; access denied; a signature that does not fit
 /// (another authority for the same cluster id); certificate required.
 const CERTIFICATE_ALERTS: [u8; 9] = [42, 43, 44, 45, 46, 48, 49, 51, 116];
-/// Of these, the one about time.
+/// The `certificate_expired` alert.
 pub(super) const EXPIRED_ALERT: u8 = 45;
-/// No protocol in common.
+/// The `no_application_protocol` alert.
 const ALPN_ALERT: u8 = 120;
 
 /// Whether TLS ended a handshake because of a certificate.
@@ -224,7 +224,7 @@ impl DialError {
         let no_protocol = TransportErrorCode::crypto(ALPN_ALERT);
         match error {
             ConnectionError::LocallyClosed => Self::Stopped,
-            // Our own TLS ended it: about their certificate.
+            // Our side aborted the handshake because of their certificate.
             ConnectionError::TransportError(error)
                 if error.code == TransportErrorCode::crypto(EXPIRED_ALERT) =>
             {
@@ -233,7 +233,7 @@ impl DialError {
             ConnectionError::TransportError(error) if is_certificate(error.code) => {
                 Self::WrongCluster { address, reason: error.reason }
             }
-            // Their TLS ended it: about ours.
+            // Their side aborted the handshake because of our certificate.
             ConnectionError::ConnectionClosed(close) if is_certificate(close.error_code) => {
                 Self::CertificateRefused { address, reason: lossy(&close.reason) }
             }
@@ -256,7 +256,7 @@ impl DialError {
     }
 }
 
-/// A text from the other side, for people to read: control characters could rewrite their terminal.
+/// Makes remote text safe to display. Control characters could otherwise manipulate the terminal.
 fn lossy(text: &[u8]) -> String {
     let text = String::from_utf8_lossy(text);
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()

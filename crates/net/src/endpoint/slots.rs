@@ -1,8 +1,9 @@
-//! Who may be in a handshake at the same time.
+//! Limits concurrent handshakes.
 //!
-//! A handshake costs nothing to begin and can be drawn out for seconds, so places are what an attacker takes. Those who
-//! have not proved their address, by receiving where they send from, share their places. When these are gone, everybody
-//! else must prove it. A proved address has at most [`ADDRESS_MAX`] places, and other servers have places of their own.
+//! A handshake is cheap to start and can be drawn out for seconds, so an attacker could use up the
+//! capacity. Senders whose address is not validated share one pool. When it is exhausted, everyone
+//! else must validate their address with a QUIC retry. A validated address gets at most
+//! [`ADDRESS_MAX`] permits, and other servers have reserved permits.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
@@ -10,16 +11,16 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::canonical;
 
-/// The most handshakes at the same time with those who have not proved their address.
+/// The maximum number of concurrent handshakes from unvalidated addresses.
 const UNPROVED_MAX: usize = 256;
-/// The same for those who have, without the other servers.
+/// The maximum from validated addresses, excluding other servers.
 const PROVED_MAX: usize = 256;
-/// The same for one address, or for one IPv6 network of 64 bits.
+/// The maximum from one IPv4 address or one IPv6 /64 network.
 const ADDRESS_MAX: usize = 64;
-/// The same for the address of another server: it dials one at a time, and may have been restarted.
+/// The maximum from another server. It dials one at a time, but may have restarted.
 const PEER_MAX: usize = 4;
 
-/// The places.
+/// Hands out handshake permits.
 #[derive(Clone, Default)]
 pub(super) struct Slots(Arc<Mutex<Taken>>);
 
@@ -27,13 +28,13 @@ pub(super) struct Slots(Arc<Mutex<Taken>>);
 struct Taken {
     unproved: usize,
     proved: usize,
-    /// How many places each proved address has. There are never more addresses than proved places.
+    /// The permits of each validated address. There are never more entries than validated permits.
     addresses: BTreeMap<IpAddr, usize>,
-    /// Where the other servers are, by name, and how many handshakes they are in.
+    /// Each peer's address and number of handshakes, by name.
     peers: BTreeMap<String, (SocketAddr, usize)>,
 }
 
-/// A place; free again when dropped.
+/// Permission for one handshake, released on drop.
 pub(super) struct Place {
     slots: Slots,
     kind: Kind,
@@ -46,25 +47,25 @@ enum Kind {
     Peer(String),
 }
 
-/// The answer to who asks for a place.
+/// The result of requesting a permit.
 pub(super) enum Verdict {
-    /// It has one.
+    /// The handshake may proceed.
     Take(Place),
-    /// It must show that it receives where it sends from.
+    /// The sender must validate its address first.
     Prove,
-    /// There is none for it.
+    /// No permit is available.
     Refuse,
 }
 
 impl Slots {
-    /// Another server listens there, and so it dials from there.
+    /// Records a peer's listening address, which is also the address it dials from.
     pub(super) fn expect(&self, name: &str, at: SocketAddr) {
         let at = canonical(at);
         let mut taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         taken.peers.entry(name.to_owned()).or_insert((at, 0)).0 = at;
     }
 
-    /// Asks for a place. `proved`: it receives where it sends from.
+    /// Requests a permit. `proved` says whether the address is validated.
     pub(super) fn ask(&self, from: SocketAddr, proved: bool) -> Verdict {
         let from = canonical(from);
         let mut taken = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -133,8 +134,8 @@ impl Drop for Place {
     }
 }
 
-/// What counts as one address: an IPv4 address, also where it is written as IPv6, or 2^64 of IPv6,
-/// since who holds one of those mostly holds all around it.
+/// Returns the key that per-address limits use: the IPv4 address (also if IPv4-mapped), or the /64
+/// network for IPv6, since one holder usually controls all of it.
 pub fn network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
         v4 @ IpAddr::V4(_) => v4,
@@ -150,7 +151,7 @@ mod tests {
         ([10, 0, 0, host], port).into()
     }
 
-    /// Takes places until there are none for it.
+    /// Acquires permits until none are available.
     fn flood(slots: &Slots, from: impl Fn(u16) -> SocketAddr, proved: bool) -> Vec<Place> {
         let place = |n| match slots.ask(from(n), proved) {
             Verdict::Take(place) => Some(place),
@@ -164,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn senders_that_hide_take_no_place_of_those_who_show_themselves() {
+    fn unvalidated_senders_do_not_block_validated_ones() {
         let slots = Slots::default();
         let hidden = flood(&slots, |n| at(1, n), false);
         assert_eq!(hidden.len(), UNPROVED_MAX);
@@ -175,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn one_address_leaves_places_to_the_others() {
+    fn one_address_cannot_take_all_permits() {
         let slots = Slots::default();
         let one = flood(&slots, |n| at(1, n), true);
         assert_eq!(one.len(), ADDRESS_MAX);
@@ -189,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn many_addresses_leave_places_to_the_other_servers() {
+    fn peers_keep_their_reserved_permits() {
         let slots = Slots::default();
         slots.expect("s2", at(2, 7400));
         let all: Vec<_> = (10..30).flat_map(|h| flood(&slots, |n| at(h, n), true)).collect();

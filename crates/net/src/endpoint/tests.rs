@@ -1,4 +1,4 @@
-//! Endpoints of one machine against each other. What the tests share is here.
+//! Tests of endpoints over loopback, and their shared helpers.
 
 mod certificates;
 mod reach;
@@ -52,7 +52,7 @@ async fn peers(a: &Endpoint, b: &Endpoint) -> (Connection, Connection) {
     (dialled.unwrap().0, connection)
 }
 
-/// A client's connection to a server, as both of them have it.
+/// Connects a client to a server, and returns both ends of the connection.
 async fn attached(
     client: &Endpoint,
     trust: &Trust,
@@ -64,7 +64,7 @@ async fn attached(
     (dialled.unwrap(), connection)
 }
 
-/// Whether it is done at once, as opening a stream is where that is allowed.
+/// Whether the future completes immediately, as opening a stream does when it is allowed.
 fn is_ready<T>(fact: impl Future<Output = T>) -> bool {
     let mut context = std::task::Context::from_waker(std::task::Waker::noop());
     std::pin::pin!(fact).poll(&mut context).is_ready()

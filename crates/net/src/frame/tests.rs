@@ -68,7 +68,7 @@ async fn a_frame_longer_than_allowed_is_refused_until_more_is_allowed() {
 }
 
 #[tokio::test]
-async fn a_stream_that_ends_inside_a_frame_says_so() {
+async fn stream_that_ends_inside_a_frame_is_an_error() {
     let bytes = encode(&[frame(2, b"hello")]);
     for end in 1..bytes.len() {
         let (frames, error) = read_all(&bytes[..end]).await;
@@ -135,7 +135,7 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
 
 proptest! {
     #[test]
-    fn what_is_put_is_what_is_read(
+    fn written_frames_round_trip(
         frames in prop::collection::vec((any::<u8>(), prop::collection::vec(any::<u8>(), 0..9000)), 0..20)
     ) {
         let frames: Vec<_> = frames.iter().map(|(kind, body)| frame(*kind, body)).collect();

@@ -21,7 +21,8 @@ const DRAIN_MAX: usize = 1024;
 /// The error queue, and the task that waits on it.
 #[derive(Debug)]
 pub(super) struct ErrorQueue {
-    /// A second descriptor of the socket: the runtime watches one descriptor once.
+    /// A second descriptor for the socket, because the runtime can register each descriptor only
+    /// once.
     socket: Arc<OwnedFd>,
     watcher: AbortHandle,
 }
@@ -58,24 +59,24 @@ impl ErrorQueue {
 
 impl Drop for ErrorQueue {
     fn drop(&mut self) {
-        // The task holds the descriptor, and with it the port.
+        // The task holds the descriptor, which keeps the port bound.
         self.watcher.abort();
     }
 }
 
-/// Empties the queue; one hint for each address found. Reading the last error also clears the one
-/// that the next send or receive would have failed with.
+/// Drains the queue and sends one hint per address. Reading the last error also clears the pending
+/// error that the next send or receive would report.
 fn drain(socket: &OwnedFd, hints: &broadcast::Sender<SocketAddr>) {
     let refused: BTreeSet<_> =
         std::iter::from_fn(|| read_error(socket)).take(DRAIN_MAX).flatten().collect();
     for address in refused {
-        // Nobody listening is no error.
+        // It is fine if there are no subscribers.
         let _ = hints.send(address);
     }
 }
 
-/// Takes one error off the queue: where the datagram went, if it was refused there. `None` if the
-/// queue is empty.
+/// Reads one error, and returns the datagram's destination if it was refused there. Returns `None`
+/// if the queue is empty.
 fn read_error(socket: &OwnedFd) -> Option<Option<SocketAddr>> {
     let mut datagram = [0; 1];
     let mut parts = [IoSliceMut::new(&mut datagram)];
@@ -99,7 +100,8 @@ fn is_refused(error: &sock_extended_err) -> bool {
     from_the_network && i32::try_from(error.ee_errno) == Ok(ECONNREFUSED)
 }
 
-/// IPv4 over a socket of both kinds comes out as IPv4, as it was dialled.
+/// Converts an address. An IPv4-mapped address from a dual-stack socket becomes IPv4, as it was
+/// dialled.
 fn to_std(address: &SockaddrStorage) -> Option<SocketAddr> {
     if let Some(v4) = address.as_sockaddr_in() {
         return Some(SocketAddr::from((v4.ip(), v4.port())));

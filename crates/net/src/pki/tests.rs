@@ -14,7 +14,7 @@ fn der(pem: &str) -> CertificateDer<'static> {
 }
 
 #[test]
-fn an_identity_comes_back_from_its_certificate_with_the_date() {
+fn identity_and_validity_round_trip_through_a_certificate() {
     let authority = Authority::generate(ClusterId::new(1)).unwrap();
     let issued = authority.issue_server(&identity(1), SERVER_VALIDITY).unwrap();
 
@@ -45,7 +45,7 @@ fn an_authority_is_not_loaded_with_the_key_of_another() {
 }
 
 #[test]
-fn an_authority_vouches_for_its_own_cluster_only() {
+fn authority_issues_only_for_its_own_cluster() {
     let authority = Authority::generate(ClusterId::new(1)).unwrap();
     let error = authority.issue_server(&identity(2), SERVER_VALIDITY).unwrap_err();
     let (authority, asked) = (ClusterId::new(1), ClusterId::new(2));
@@ -67,7 +67,7 @@ fn an_authority_is_not_a_server_and_a_server_not_an_authority() {
 }
 
 #[test]
-fn a_fingerprint_is_read_as_it_is_written_and_nothing_else_is() {
+fn fingerprint_round_trips_and_rejects_other_text() {
     let fingerprint = Authority::generate(ClusterId::new(1)).unwrap().fingerprint();
     let text = fingerprint.to_string();
     assert_eq!(text.len(), 64);

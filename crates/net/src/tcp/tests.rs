@@ -32,7 +32,7 @@ impl Echo {
         let address = listener.local_addr().unwrap();
         tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                // An error is the client's to tell.
+                // The client reports handshake errors.
                 if let Ok(stream) = tls.accept(stream).await {
                     let (from, to) = tokio::io::split(stream);
                     echo(FrameReader::new(from), FrameWriter::new(Flushed::new(to))).await;
@@ -86,7 +86,7 @@ async fn over_tcp_too_a_client_refuses_every_authority_but_the_pinned_one() {
 }
 
 #[tokio::test]
-async fn a_port_that_has_only_web_pages_is_no_way_to_a_server() {
+async fn http_only_port_is_an_incompatible_server() {
     let web: [&[&[u8]]; 2] = [&[], &[b"http/1.1"]];
     for protocols in web {
         let server = Echo::start(protocols).await;
@@ -96,8 +96,8 @@ async fn a_port_that_has_only_web_pages_is_no_way_to_a_server() {
 }
 
 #[tokio::test]
-async fn a_port_on_which_nobody_listens_is_told_at_once() {
-    // Held, so that it is nobody else's.
+async fn closed_port_is_reported_immediately() {
+    // Keep it bound, so that nothing else takes the port.
     let held = Socket::new(Domain::IPV4, Type::STREAM, None).unwrap();
     held.bind(&SocketAddr::from((Ipv4Addr::LOCALHOST, 0)).into()).unwrap();
     let address = held.local_addr().unwrap().as_socket().unwrap();
@@ -107,7 +107,7 @@ async fn a_port_on_which_nobody_listens_is_told_at_once() {
 }
 
 #[test]
-fn port_443_is_tried_at_other_machines_alone_and_not_twice() {
+fn port_443_is_tried_once_and_not_on_loopback() {
     let at = |texts: &[&str]| texts.iter().map(|text| text.parse().unwrap()).collect::<Vec<_>>();
     let addresses =
         ["10.0.0.1:7400", "10.0.0.2:443", "127.0.0.1:7400", "[::1]:7400", "[fd00::1]:7400"];

@@ -1,4 +1,5 @@
-//! Whether a certificate proves a server of the cluster, and at what time that is judged.
+//! Verifies that a certificate belongs to a server of the cluster, and chooses the time at which to
+//! check its validity.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ use rustls::{
 use super::unix;
 use crate::pki::{Fingerprint, Validity, authority_cluster, dns_name};
 
-/// How signatures of a handshake are verified, for any certificate.
+/// Implements handshake signature verification, which is the same for all verifiers.
 macro_rules! verify_signatures {
     () => {
         fn verify_tls12_signature(
@@ -49,7 +50,7 @@ fn algorithms() -> WebPkiSupportedAlgorithms {
     rustls::crypto::ring::default_provider().signature_verification_algorithms
 }
 
-/// The usual verification, at the time of [`judged_at`].
+/// Standard verification, at the time chosen by [`verification_time`].
 #[derive(Debug)]
 pub(super) struct Peers<V: ?Sized> {
     pub(super) inner: Arc<V>,
@@ -58,7 +59,7 @@ pub(super) struct Peers<V: ?Sized> {
 
 impl<V: ?Sized> Peers<V> {
     fn at(&self, now: UnixTime, shown: &CertificateDer<'_>) -> UnixTime {
-        // What is no certificate is refused by the verification.
+        // The verification rejects anything that is not a certificate.
         Validity::of(shown).map_or(now, |other| judged_at(now, Some(self.own), other))
     }
 }
@@ -139,7 +140,7 @@ impl ServerCertVerifier for Pinned {
     verify_signatures!();
 }
 
-/// Signed by one of `roots`, in time, and of that name.
+/// Checks that the certificate is signed by one of `roots`, is valid at `now`, and has this name.
 pub(super) fn verify_leaf(
     leaf: &CertificateDer<'_>,
     roots: &RootCertStore,
@@ -147,18 +148,18 @@ pub(super) fn verify_leaf(
     now: UnixTime,
 ) -> Result<(), Error> {
     let leaf = ParsedCertificate::try_from(leaf)?;
-    // The authority signs servers itself: there is nothing in between.
+    // The authority signs server certificates directly, without intermediates.
     verify_server_cert_signed_by_trust_anchor(&leaf, roots, &[], now, algorithms().all)?;
     verify_server_name(&leaf, name)
 }
 
-/// At what time another's certificate is verified, by a clock that reads `now`; `own` is the certificate of a server, a
-/// client has none.
+/// Chooses the time at which to verify a peer's certificate when the clock reads `now`. `own` is
+/// the validity of this server's certificate; a client has none.
 ///
-/// The authority dates none ahead, so the time of any certificate has begun, whatever the clock says. Whether it has
-/// ended only a clock can tell. A server whose own certificate seems to have ended cannot trust its clock: it takes a
-/// certificate that was good at some time together with its own. If its clock is right it gains nothing, since the
-/// others refuse it. (docs/decisions/0010)
+/// The authority never postdates certificates, so every certificate has become valid, whatever the
+/// clock says. Only a clock can tell whether it has expired. A server whose own certificate appears
+/// expired cannot trust its clock, so it accepts any certificate whose validity overlaps its own.
+/// If its clock is right it gains nothing, since the others reject it. (docs/decisions/0010)
 fn judged_at(now: UnixTime, own: Option<Validity>, other: Validity) -> UnixTime {
     let (begins, ends) = (unix(other.begins()), unix(other.ends()));
     let at = now.max(begins);
@@ -180,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn an_expired_certificate_is_taken_only_by_a_server_whose_own_has_ended_too() {
+    fn expired_certificate_is_accepted_only_if_ours_expired_too() {
         let at = |now: u64, own: Option<Validity>, other: Validity| {
             let now = UnixTime::since_unix_epoch(std::time::Duration::from_secs(now));
             let at = judged_at(now, own, other);

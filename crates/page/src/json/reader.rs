@@ -1,8 +1,8 @@
-//! Reads what the page says: JSON as `JSON.stringify` writes it.
+//! A minimal JSON parser for the output of `JSON.stringify`.
 //!
-//! `serde_json` takes any other as well, and names what is wrong with it. For that a page would load a twentieth more:
-//! floating point numbers alone need tables of their own, and no type here has one. Only the page writes what is read
-//! here, so it is enough to know that it is not what was expected.
+//! `serde_json` accepts any JSON and gives detailed errors, but would add about 5% to the download.
+//! Floating-point parsing alone needs its own tables, and no type here uses it. Only the web app
+//! produces this input, so a plain failure is enough.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use serde::de::{
 };
 use serde::forward_to_deserialize_any;
 
-/// A text is not JSON of the type that was expected.
+/// The input is not JSON of the expected type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Unread;
 
@@ -30,7 +30,7 @@ impl de::Error for Unread {
     }
 }
 
-/// Reads a whole text.
+/// Parses a complete JSON text.
 pub(crate) fn read<T: DeserializeOwned>(json: &str) -> Result<T, Unread> {
     let mut reader = Reader { rest: json };
     let value = T::deserialize(&mut reader)?;
@@ -73,7 +73,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The character that stands behind a backslash.
+    /// Parses the escape sequence after a backslash.
     fn escaped(&mut self) -> Result<char, Unread> {
         let mut rest = self.rest.chars();
         let sign = rest.next().ok_or(Unread)?;
@@ -88,7 +88,7 @@ impl Reader<'_> {
                 let (digits, rest) = self.rest.split_at_checked(4).ok_or(Unread)?;
                 self.rest = rest;
                 let code = u32::from_str_radix(digits, 16).map_err(|_| Unread)?;
-                // A code that is no character is half of one, whose other half was deleted.
+                // An invalid code point is a surrogate whose other half was deleted.
                 char::from_u32(code).unwrap_or(char::REPLACEMENT_CHARACTER)
             }
             itself => itself,
@@ -152,7 +152,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'_> {
     }
 }
 
-/// Commas are taken, and not checked: the page forgets none.
+/// Commas are skipped without validation, since `JSON.stringify` omits none.
 impl<'de> SeqAccess<'de> for Reader<'_> {
     type Error = Unread;
 
@@ -163,7 +163,7 @@ impl<'de> SeqAccess<'de> for Reader<'_> {
         if self.is_at(']') {
             return Ok(None);
         }
-        // There is none before the first.
+        // The first element has no comma before it.
         let _ = self.take(",");
         seed.deserialize(self).map(Some)
     }
@@ -237,7 +237,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_read_as_it_was_typed() {
+    fn strings_round_trip() {
         for text in ["", "\"a\\b\"\n\t\u{1}\u{8}\u{c}\r/", "🦀 שלום", r"\u0041"] {
             let json = serde_json::to_string(text).unwrap();
             assert_eq!(read::<String>(&json).unwrap(), text, "{json}");
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_be_missing_may_be_null() {
+    fn optional_field_may_be_null_or_missing() {
         let look = |last| Viewport::new(9, last);
         assert_eq!(read::<Viewport>(r#"{"count":9,"last":7}"#), Ok(look(Some(EntryId(7)))));
         assert_eq!(read::<Viewport>(r#"{"count":9,"last":null}"#), Ok(look(None)));
@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_act_is_none() {
+    fn invalid_action_is_rejected() {
         let others =
             ["", "submit", "\"submit", "\"resubmit\"", "\"submit\"\"submit\"", "\"set_draft\""];
         let more = [

@@ -1,4 +1,4 @@
-//! A machine, driven as a page drives it, and servers of a few lines.
+//! Drives the state machine as the web app does, against minimal fake servers.
 
 use chatty_core::chat::features::Open;
 use chatty_core::client::Note;
@@ -16,16 +16,16 @@ const MS: u64 = 1_700_000_000_000;
 const S1: &str = "http://127.0.0.1:1";
 const S2: &str = "http://127.0.0.1:2";
 
-/// A page, its storage, and the servers as they treat it.
+/// A browser tab with its storage and fake servers.
 #[derive(Default)]
 struct Page {
     machine: Option<Machine>,
     at_ms: f64,
     /// Where each connection goes.
     conns: BTreeMap<u32, String>,
-    /// Servers whose processes are gone: a dial fails at once.
+    /// Servers whose processes are gone, so that a dial fails immediately.
     dead: Vec<&'static str>,
-    /// Servers whose machines are gone: nothing is answered.
+    /// Servers whose hosts are gone, so that nothing is answered.
     silent: Vec<&'static str>,
     dialled: Vec<String>,
     said: Vec<Send>,
@@ -41,7 +41,7 @@ struct Page {
 }
 
 impl Page {
-    /// Opens, with what an earlier one kept.
+    /// Opens the tab with what an earlier one saved.
     fn open(mut self) -> Self {
         let (token, drafts) = (self.token.clone(), self.drafts.clone());
         let left = Some(vec![self.outbox.clone()]);
@@ -53,7 +53,7 @@ impl Page {
         self
     }
 
-    /// The page is gone; what it kept is there.
+    /// Closes the tab and keeps its storage.
     fn close(self) -> Self {
         let Self { token, drafts, outbox, visitor, .. } = self;
         Self { token, drafts, outbox, visitor, ..Self::default() }
@@ -63,7 +63,7 @@ impl Page {
         self.machine.as_mut().unwrap()
     }
 
-    /// Lets time pass, with the timers that the machine wants.
+    /// Advances the clock and fires the state machine's timers.
     fn pass(&mut self, ms: f64) {
         let until = self.at_ms + ms;
         self.work();
@@ -217,7 +217,7 @@ fn opened(request: RequestId, name: &str) -> Item {
 }
 
 #[test]
-fn a_page_begins_at_its_own_server_and_goes_on_at_another_when_that_is_killed() {
+fn starts_at_own_server_and_fails_over() {
     let mut page = Page::default().open();
     page.kill(S1);
     assert_eq!(page.dialled, [S1, S2], "at its page, and none where only programs are");
@@ -225,7 +225,7 @@ fn a_page_begins_at_its_own_server_and_goes_on_at_another_when_that_is_killed() 
 }
 
 #[test]
-fn a_line_without_an_answer_is_said_again_by_the_next_page_and_stays_one_line() {
+fn unacknowledged_message_is_resent_once_by_next_tab() {
     let mut page = Page::default().open();
     page.types("anchor is out");
     let said: Vec<Mid> = page.said().iter().map(|(_, mid)| *mid).collect();
@@ -234,7 +234,7 @@ fn a_line_without_an_answer_is_said_again_by_the_next_page_and_stays_one_line() 
 }
 
 #[test]
-fn a_line_said_without_any_server_waits_for_the_next_page() {
+fn message_sent_offline_waits_for_next_tab() {
     let mut page = Page::default().open();
     page.dead = vec![S1, S2];
     page.kill(S1);
@@ -244,7 +244,7 @@ fn a_line_said_without_any_server_waits_for_the_next_page() {
 }
 
 #[test]
-fn what_is_half_said_a_moment_before_the_page_goes_is_there_again() {
+fn draft_survives_closing_the_tab() {
     let mut page = Page::default().open();
     page.act(r#"{"set_draft":"is the"}"#);
     let now = page.at_ms;
@@ -254,7 +254,7 @@ fn what_is_half_said_a_moment_before_the_page_goes_is_there_again() {
 }
 
 #[test]
-fn a_page_that_nobody_sees_pings_rarely_and_still_leaves_a_server_that_vanished() {
+fn hidden_tab_pings_rarely_but_detects_vanished_server() {
     let mut page = Page::default().open();
     let now = page.at_ms;
     page.machine().sees(now, Visibility::Hidden);
@@ -277,7 +277,7 @@ fn a_frozen_server_is_left_in_time_to_resend_within_3_seconds() {
     assert_eq!(page.dialled, [S1, S2]);
     assert_eq!(page.said.len(), 1);
 
-    // Perhaps it was the upload that took so long: this time it gets the nine seconds of a slow link.
+    // The upload may have caused the delay, so this time it gets the nine seconds of a slow link.
     page.silent = vec![S2];
     page.pass(9000.0);
     assert_eq!(page.dialled, [S1, S2]);
@@ -286,7 +286,7 @@ fn a_frozen_server_is_left_in_time_to_resend_within_3_seconds() {
 }
 
 #[test]
-fn a_page_that_woke_asks_its_server_at_once_and_leaves_it_soon() {
+fn waking_probes_server_and_fails_over_quickly() {
     let mut page = Page::default().open();
     page.silent = vec![S1];
     let now = page.at_ms;
@@ -296,7 +296,7 @@ fn a_page_that_woke_asks_its_server_at_once_and_leaves_it_soon() {
 }
 
 #[test]
-fn a_line_that_is_only_slow_is_not_left_when_somebody_looks_again() {
+fn slow_link_is_kept_when_tab_becomes_visible() {
     let mut page = Page::default().open();
     page.silent = vec![S1];
     let conn = *page.conns.keys().next().unwrap();
@@ -316,7 +316,7 @@ fn a_line_that_is_only_slow_is_not_left_when_somebody_looks_again() {
 }
 
 #[test]
-fn an_account_of_another_cluster_is_told_from_other_refusals() {
+fn foreign_token_is_distinguished_from_other_rejections() {
     for (code, why, over) in [
         (Code::BadToken, STRANGE, Over::Stranger(STRANGE.into())),
         (Code::BadToken, "taken back", Over::Locked("taken back".into())),
@@ -328,7 +328,7 @@ fn an_account_of_another_cluster_is_told_from_other_refusals() {
 }
 
 #[test]
-fn what_another_account_left_unsaid_keeps_nobody_out_for_good() {
+fn foreign_outbox_does_not_lock_user_out() {
     let (to, text) = (Target::Room("deck".into()), "anchor is out".to_owned());
     let said = Note::Said { nth: 1, to, text, level: Level::Stored };
     let outbox = Note::encode(&vec![Note::Account(AccountId::new(2)), said]);
@@ -338,7 +338,7 @@ fn what_another_account_left_unsaid_keeps_nobody_out_for_good() {
 }
 
 #[test]
-fn a_newcomer_comes_in_under_the_name_that_he_gives_and_an_account_under_its_own() {
+fn newcomer_uses_given_name_and_account_its_own() {
     let visitor = Visitor { name: "ann".into(), ..Visitor::default() };
     let page = Page { visitor, ..Page::default() }.open();
     assert_eq!(page.names, [Some("ann".to_owned())]);
@@ -346,7 +346,7 @@ fn a_newcomer_comes_in_under_the_name_that_he_gives_and_an_account_under_its_own
 }
 
 #[test]
-fn whoever_comes_in_after_a_minute_at_the_door_has_waited_for_no_server_in_that_time() {
+fn time_on_welcome_screen_is_not_an_outage() {
     let mut machine = Machine::new(Config { pages: vec![S1.into()], ..Config::default() });
     machine.timeout(60_000.0);
     let screen = machine.show(r#"{"count":0,"last":null}"#).unwrap();
@@ -354,7 +354,7 @@ fn whoever_comes_in_after_a_minute_at_the_door_has_waited_for_no_server_in_that_
 }
 
 #[test]
-fn why_there_is_no_server_is_said_in_the_words_of_a_page() {
+fn connection_errors_are_worded_for_browsers() {
     let mut page = Page { silent: vec![S1], ..Page::default() }.open();
     page.pass(150.0);
     let why = &page.screen()["connection"]["connecting"]["errors"];

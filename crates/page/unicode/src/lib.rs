@@ -1,19 +1,20 @@
-//! What the core uses of the crate `unicode-normalization`, from the browser.
+//! The parts of `unicode-normalization` that the core uses, implemented with browser APIs.
 //!
-//! The tables of that crate are a quarter of the page, compressed, and every browser has the same. Normal forms of
-//! what is in Unicode never change, so that a page and a server agree on names also when one of them is older.
+//! That crate's tables would be a quarter of the compressed download, and every browser already has
+//! them. The normal forms of assigned characters never change, so the web app and a server agree on
+//! names even if one is older.
 #![cfg(target_arch = "wasm32")]
 
 use std::vec::IntoIter;
 
 use js_sys::JsString;
 
-/// A text in its normal forms.
+/// Unicode normalization of a text.
 pub trait UnicodeNormalization {
-    /// In the fewest characters.
+    /// Canonical composition (NFC).
     fn nfc(&self) -> IntoIter<char>;
 
-    /// The same, and letters that only look different become the same.
+    /// Compatibility composition (NFKC), which also unifies presentation variants.
     fn nfkc(&self) -> IntoIter<char>;
 }
 
@@ -32,11 +33,11 @@ fn normalized(text: &str, form: &str) -> IntoIter<char> {
     text.chars().collect::<Vec<_>>().into_iter()
 }
 
-/// Kinds of characters.
+/// Character properties.
 pub mod char {
     use js_sys::RegExp;
 
-    /// Whether it stands over, under or beside another one.
+    /// Whether a character is a combining mark.
     pub fn is_combining_mark(c: char) -> bool {
         RegExp::new(r"^\p{M}$", "u").test(c.encode_utf8(&mut [0; 4]))
     }

@@ -1,4 +1,4 @@
-//! The file: writing it whole, reading it with suspicion.
+//! The backup file format: writing records, and reading them with full verification.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -12,14 +12,14 @@ use chatty_core::store::{Entry, Walk};
 use super::{BackupError, MAGIC, MAGIC_CHANGES, Record, Source};
 use crate::files::FileError;
 
-/// The most bytes that a record may have: a piece and one event more, with room for what they are wrapped in.
+/// The maximum size of a record: one piece plus one event, with room for the encoding.
 const RECORD_BYTES_MAX: u32 = 1024 * 1024;
 
-/// Bytes on their way out, and the hash over them.
+/// Encodes records and hashes the bytes written.
 pub(super) struct Sealed<T> {
     take: T,
     hasher: blake3::Hasher,
-    /// The first bytes, until they are written.
+    /// The magic bytes, until they are written.
     magic: Option<&'static [u8]>,
 }
 
@@ -28,7 +28,7 @@ impl<T: FnMut(Vec<u8>) -> bool> Sealed<T> {
         Self { take, hasher: blake3::Hasher::new(), magic: Some(magic) }
     }
 
-    /// Adds a record; whether more is wanted.
+    /// Writes a record. Returns whether the consumer wants more.
     pub(super) fn put(&mut self, record: &Record) -> bool {
         let mut bytes = self.magic.take().map_or_else(Vec::new, <[u8]>::to_vec);
         let body = chatty_core::types::written(record);
@@ -46,22 +46,22 @@ impl<T: FnMut(Vec<u8>) -> bool> Sealed<T> {
     }
 }
 
-/// What a whole backup holds.
+/// A summary of a complete backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
-    /// Whose data it was.
+    /// The server that was backed up.
     pub source: Source,
     /// When it was taken, unix milliseconds.
     pub taken_ms: u64,
-    /// Who held the slots.
+    /// The identity that held each server name.
     pub holders: Vec<(Slot, ServerId, Generation)>,
-    /// Every disk that its events tell of.
+    /// Every server ID that appears in its events.
     pub servers: BTreeSet<ServerId>,
-    /// Logs.
+    /// The number of logs.
     pub logs: usize,
-    /// Events.
+    /// The number of events.
     pub events: u64,
-    /// Bytes of the file.
+    /// The size of the file.
     pub bytes: u64,
 }
 
@@ -73,7 +73,7 @@ pub fn verify(file: &Path) -> Result<Summary, BackupError> {
     scan(file, |_| Ok(()))
 }
 
-/// The same of bytes from anywhere; `file` is for the errors.
+/// Like [`verify`], for any reader. `file` is only used in errors.
 ///
 /// # Errors
 /// What is wrong, and where.
@@ -144,7 +144,7 @@ fn scan_records<R: Read>(
     }
 }
 
-/// The records of a file, one after the other.
+/// Reads the records of a file in order.
 struct Records<R> {
     file: PathBuf,
     from: R,

@@ -46,21 +46,22 @@ pub use restore::restore;
 
 /// The first bytes of a backup.
 const MAGIC: &[u8; 16] = b"chatty backup 1\n";
-/// The same for one that has changes of features. The first release would keep these and never apply them.
+/// The magic bytes of a backup that contains feature changes. The first release would store these
+/// without applying them.
 const MAGIC_CHANGES: &[u8; 16] = b"chatty backup 2\n";
 /// Bytes of events in a piece.
 const PIECE_BYTES: usize = 256 * 1024;
 /// Pieces to read ahead.
 const AHEAD: usize = 4;
 
-/// Whose data it is.
+/// The server that a backup was taken from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Source {
     /// The cluster.
     pub cluster: ClusterId,
-    /// The slot.
+    /// The server's name.
     pub slot: Slot,
-    /// The disk.
+    /// The ID of the server's data.
     pub server: ServerId,
 }
 
@@ -78,7 +79,7 @@ enum Record {
         events: Vec<Arc<Event>>,
         chain: u64,
     },
-    /// It could not be finished.
+    /// The backup could not be completed.
     Failed(String),
     /// The hash is over everything before this record's length.
     End {
@@ -87,7 +88,7 @@ enum Record {
     },
 }
 
-/// Why there is no backup, or no restore. Nothing was changed, unless it says so.
+/// Why a backup or restore failed. Nothing was changed, unless the error says so.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// A file cannot be read or written.
@@ -96,47 +97,47 @@ pub enum BackupError {
     /// It is a pipe or a device, and a restore reads its backup twice.
     #[error("{}: a backup is restored from a regular file; save it to one first", file.display())]
     NotAFile {
-        /// What was named.
+        /// The given path.
         file: PathBuf,
     },
-    /// It is something else.
+    /// The file is not a backup.
     #[error("{}: this is not a chatty backup", file.display())]
     NotABackup {
-        /// Which file.
+        /// The file.
         file: PathBuf,
     },
-    /// The end is missing.
+    /// The file is truncated.
     #[error("{}: the backup is truncated after {at} bytes; take another one", file.display())]
     CutOff {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// How much of it is there.
+        /// Its length.
         at: u64,
     },
-    /// It is not as it was written.
+    /// The file is corrupt.
     #[error("{}: the backup is damaged before byte {at} ({what}); take another one", file.display())]
     Damaged {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Where it was noticed.
+        /// The offset at which the damage was detected.
         at: u64,
-        /// What does not fit.
+        /// The check that failed.
         what: &'static str,
     },
-    /// The server could not finish it.
+    /// The server could not complete the backup.
     #[error("the server could not read all of its data: {0}")]
     Unfinished(String),
-    /// It is of another cluster.
+    /// The backup belongs to another cluster.
     #[error(
         "the backup belongs to cluster {backup}, but the certificate to {certificate}; use a backup of this cluster"
     )]
     OtherCluster {
-        /// Of the backup.
+        /// The backup's cluster.
         backup: ClusterId,
-        /// Of the certificate.
+        /// The certificate's cluster.
         certificate: ClusterId,
     },
-    /// The server is of another cluster than the folder that is to issue its identity.
+    /// The server belongs to another cluster than the folder that would issue its identity.
     #[error(
         "{}: this server belongs to cluster {of}, but the folder {} to {cluster}; pass the folder of the \
          server's own cluster with --dir", file.display(), dir.display()
@@ -146,39 +147,39 @@ pub enum BackupError {
         file: PathBuf,
         /// Its cluster.
         of: ClusterId,
-        /// The folder that was named.
+        /// The given folder.
         dir: PathBuf,
         /// The cluster in it.
         cluster: ClusterId,
     },
-    /// The identity is not new.
+    /// The certificate's identity was already used in the cluster.
     #[error(
         "the certificate belongs to server {server}, which the cluster already knows with different data; give \
          it a new identity first: chatty-server reissue --dir DIR {slot} (or restore with --dir DIR)"
     )]
     NotNew {
-        /// Which.
+        /// The server's ID.
         server: ServerId,
-        /// Its slot.
+        /// The server's name.
         slot: Slot,
     },
     /// The data folder is not empty.
     #[error("{}: the data folder is not empty ({what}); restore into an empty one", data.display())]
     NotEmpty {
-        /// Which folder.
+        /// The folder.
         data: PathBuf,
-        /// What is there.
+        /// An entry in it.
         what: String,
     },
     /// The new certificate was written to where the server does not look for it.
     #[error("the new certificate is in {}; copy it and its key to {}, then restore without --dir", issued.display(), wanted.display())]
     Elsewhere {
-        /// Where it is.
+        /// The path of the new certificate.
         issued: PathBuf,
-        /// Where the server looks.
+        /// The path in the server's configuration.
         wanted: PathBuf,
     },
-    /// The authority issues nothing.
+    /// The authority could not issue a certificate.
     #[error(transparent)]
     Init(#[from] InitError),
     /// Configuration, certificate or data folder cannot be used.
@@ -187,18 +188,17 @@ pub enum BackupError {
     /// The running server refused.
     #[error(transparent)]
     Ask(#[from] AskError),
-    /// The database.
+    /// The database failed.
     #[error("{}: {source}", data.display())]
     Store {
         /// The data folder.
         data: PathBuf,
-        /// What is wrong.
+        /// The database error.
         source: StoreError,
     },
 }
 
-/// Reads everything in a thread of its own; the bytes of the backup come piece by piece. Dropping
-/// the receiver ends it.
+/// Produces a backup on a blocking thread and streams its bytes. Dropping the receiver cancels it.
 pub(crate) fn read(
     reader: impl Reader + 'static,
     source: Source,
@@ -211,7 +211,7 @@ pub(crate) fn read(
     pieces
 }
 
-/// Makes a backup; `take` is given its bytes and says whether it wants more.
+/// Produces a backup. `take` receives its bytes and returns whether to continue.
 fn produce(reader: &impl Reader, source: Source, held: &Held, take: impl FnMut(Vec<u8>) -> bool) {
     let mut to = Sealed::new(take, if held.uses_changes { MAGIC_CHANGES } else { MAGIC });
     if let Err(why) = pieces(reader, source, held, &mut to) {
@@ -275,7 +275,8 @@ pub fn backup(config: &Config, out: &Destination) -> Result<Summary, BackupError
 fn backup_stopped(config: &Config, out: &Destination) -> Result<Summary, BackupError> {
     let proof = credentials::load(config).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
-    // Taking the folder would make one, which then is not empty for a restore.
+    // Check first, because opening would create the folder, and a restore would then find it not
+    // empty.
     store::check_readable(&data_dir::database(&config.data)).map_err(broken)?;
     let data = DataDir::open(&config.data, &proof.identity).map_err(CheckError::from)?;
     let opened = as_owner_of(&config.data, || store::open_to_read(&data.database()));

@@ -1,5 +1,6 @@
-//! A backup becomes the data of a new server. It must be new to the others, so that they count only what it has from
-//! now on. Under its old identity they would count on what its old disk held beyond the backup.
+//! Restores a backup as the data of a new server. The server needs a new identity, so that the
+//! others count only what it has from now on. Under its old identity they would rely on events that
+//! the old disk had and the backup lacks.
 
 use std::fs;
 use std::io;
@@ -21,9 +22,9 @@ use crate::store::FjallStore;
 
 /// The database while it is being written.
 const UNFINISHED: &str = "db.new";
-/// The data folder's own file.
+/// The data folder's identity file.
 const IDENTITY: &str = "identity.toml";
-/// What stands beside the database.
+/// The high-water mark beside the database.
 const HIGH: &str = "db.high";
 
 /// Restores a backup into the empty data folder of a server that is new: its certificate was
@@ -63,7 +64,7 @@ pub fn restore(
     clear(&config.data)?;
     let data = DataDir::open(&config.data, &identity).map_err(CheckError::from)?;
     let broken = |source| BackupError::Store { data: config.data.clone(), source };
-    // Whole, or not there.
+    // Build the database under a temporary name, so that it appears atomically.
     let new = config.data.join(UNFINISHED);
     let mut store = as_owner_of(&new, || FjallStore::open(&new)).map_err(broken)?;
     let slots = summary.holders.iter().map(|(slot, server, generation)| SlotHolder {
@@ -92,7 +93,8 @@ fn check_cluster(summary: &Summary, certificate: ClusterId) -> Result<(), Backup
     }
 }
 
-/// A server of that folder is about to lose its certificate: it must be this one, as far as that is known.
+/// Checks, as far as possible, that this server belongs to the folder's cluster, because one of
+/// that cluster's certificates is about to be replaced.
 fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), BackupError> {
     let present = files::read(&config.certificate).ok();
     let present = present.and_then(|pem| credentials::identity_of(&pem).ok());
@@ -105,7 +107,8 @@ fn check_folder(config: &Config, dir: &Path, cluster: ClusterId) -> Result<(), B
     }
 }
 
-/// An interrupted restore, or a server that never ran, leaves nothing that counts.
+/// Checks that the folder has no data. Leftovers of an interrupted restore or of a server that
+/// never ran are ignored.
 fn check_empty(data: &Path) -> Result<(), BackupError> {
     let entries = match fs::read_dir(data) {
         Ok(entries) => entries,
@@ -115,7 +118,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
     for entry in entries {
         let name = entry.map_err(FileError::new(data, "reading"))?.file_name();
         let name = name.to_string_lossy();
-        // The file that says whose folder this is says nothing about data: an interrupted restore leaves just that.
+        // The identity file does not imply data: an interrupted restore leaves only that.
         let harmless = [
             "lock",
             "control.sock",
@@ -124,7 +127,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
             "identity.toml.new",
             HIGH,
             UNFINISHED,
-            // Of a disk of its own: mkfs makes it.
+            // mkfs creates this on a dedicated volume.
             "lost+found",
         ];
         if !harmless.contains(&name.as_ref()) {
@@ -134,7 +137,7 @@ fn check_empty(data: &Path) -> Result<(), BackupError> {
     Ok(())
 }
 
-/// Removes what an interrupted restore left; the folder was looked at.
+/// Removes the leftovers of an interrupted restore, after `check_empty` has passed.
 fn clear(data: &Path) -> Result<(), FileError> {
     for file in [data.join(IDENTITY), data.join(HIGH)] {
         files::remove(&file).map_err(FileError::new(&file, "removing"))?;
@@ -150,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_disk_is_empty_and_one_with_a_database_is_not() {
+    fn only_a_folder_with_a_database_counts_as_not_empty() {
         let data = TempDir::new().unwrap();
         fs::create_dir(data.path().join("lost+found")).unwrap();
         check_empty(data.path()).unwrap();

@@ -1,5 +1,4 @@
-//! Room for a backup beside the data. With less than its reserve on the volume a server takes no messages, so a backup
-//! takes nothing of that.
+//! Keeps a backup from using the data volume's reserve, below which the server accepts no messages.
 
 use std::fs;
 use std::io::{self, ErrorKind, Write};
@@ -11,7 +10,7 @@ use crate::config::Config;
 /// What the file system may need for a file beyond its bytes.
 const FOR_THE_FILE: u64 = 1 << 20;
 
-/// Writes a backup until it would take the server's reserve.
+/// A writer that fails before it would use the server's reserve.
 pub(super) struct Sparing<'a> {
     to: &'a mut dyn Write,
     config: &'a Config,
@@ -20,7 +19,7 @@ pub(super) struct Sparing<'a> {
 }
 
 impl<'a> Sparing<'a> {
-    /// Of that server, to `out`.
+    /// Wraps the writer of a backup of this server to `out`.
     pub(super) fn new(config: &'a Config, out: &Destination, to: &'a mut dyn Write) -> Self {
         let is_beside =
             fs::metadata(&config.data).is_ok_and(|data| out.volume() == Some(data.dev()));
@@ -28,7 +27,7 @@ impl<'a> Sparing<'a> {
     }
 
     fn has_room(&self) -> bool {
-        // If the system does not say, the write will tell.
+        // If the free space is unknown, let the write itself fail.
         let Ok(volume) = rustix::fs::statvfs(&self.config.data) else { return true };
         let free = volume.f_bavail.saturating_mul(volume.f_frsize);
         free >= self.config.disk_reserve.saturating_add(FOR_THE_FILE)

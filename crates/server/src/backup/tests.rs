@@ -32,13 +32,13 @@ fn message(seq: u64) -> Event {
     }
 }
 
-/// So many events of a log.
+/// Creates this many events of a log.
 fn entries(log: Log, count: u64) -> Vec<Entry> {
     let events: Vec<_> = (1..=count).map(|seq| (log, message(seq))).collect();
     Disk::default().batch(&events).entries
 }
 
-/// A store with so many events of two logs, and what it holds.
+/// Creates a store with this many events in each of two logs, and its snapshot.
 fn store(dir: &Path, count: u64) -> (FjallStore, Held) {
     let mut store = FjallStore::open(dir).unwrap();
     for origin in [1, 2] {
@@ -62,7 +62,7 @@ fn save(store: &FjallStore, held: &Held, out: &Path) -> Result<Summary, BackupEr
 }
 
 #[test]
-fn a_backup_is_what_was_held_at_its_beginning_and_nothing_later() {
+fn backup_contains_only_the_snapshot_at_its_start() {
     let dir = TempDir::new().unwrap();
     let (mut store, held) = store(&dir.path().join("db"), 50);
     let entries = entries(Log::of(Origin::new(1)), 51).split_off(50);
@@ -86,7 +86,7 @@ fn a_backup_is_what_was_held_at_its_beginning_and_nothing_later() {
 }
 
 #[test]
-fn a_backup_with_changes_of_features_is_none_to_the_first_release() {
+fn backup_with_feature_changes_has_a_newer_magic() {
     let dir = TempDir::new().unwrap();
     let (store, held) = store(&dir.path().join("db"), 3);
     for (uses_changes, magic) in [(false, "chatty backup 1\n"), (true, "chatty backup 2\n")] {
@@ -128,7 +128,7 @@ fn a_flipped_bit_or_a_missing_end_anywhere_is_refused() {
 }
 
 #[test]
-fn what_cannot_be_read_whole_replaces_no_backup() {
+fn failed_backup_does_not_replace_the_old_one() {
     let dir = TempDir::new().unwrap();
     let (store, held) = store(&dir.path().join("db"), 5);
     let out = dir.path().join("backup");
@@ -142,19 +142,19 @@ fn what_cannot_be_read_whole_replaces_no_backup() {
 
     assert!(error.to_string().contains("event 6"), "{error}");
     assert_eq!(fs::read(&out).unwrap(), good);
-    // The store, what stands beside it, and the backup.
+    // The store, its high-water mark and the backup.
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 3);
 }
 
 #[test]
-fn a_folder_in_the_place_of_a_file_is_told_before_anything_is_written() {
+fn folder_as_destination_is_rejected_before_writing() {
     let dir = TempDir::new().unwrap();
     let error = Destination::open(dir.path()).unwrap_err();
     assert!(error.to_string().ends_with("it is a folder; name a file in it"), "{error}");
 }
 
 #[test]
-fn a_restore_for_a_server_of_another_cluster_takes_no_certificate_from_a_server_of_this_one() {
+fn restore_with_another_clusters_folder_reissues_nothing() {
     let dir = TempDir::new().unwrap();
     let [here, there] = ["here", "there"].map(|name| {
         let made = init::init(&dir.path().join(name), &init::Wanted::default()).unwrap();
@@ -180,7 +180,7 @@ fn a_restore_for_a_server_of_another_cluster_takes_no_certificate_from_a_server_
 }
 
 #[test]
-fn a_restore_under_the_old_identity_is_refused_and_leaves_what_tells_of_the_lost_data() {
+fn restore_under_the_old_identity_is_refused_and_keeps_the_high_water_mark() {
     let dir = TempDir::new().unwrap();
     let made = init::init(&dir.path().join("cluster"), &init::Wanted::default()).unwrap();
     let config = made.layout.server(&Slot::new("s1").unwrap()).config();
@@ -196,7 +196,7 @@ fn a_restore_under_the_old_identity_is_refused_and_leaves_what_tells_of_the_lost
             Ok(())
         })
         .unwrap();
-    // Somebody has deleted the database alone.
+    // Only the database was deleted.
     let high = config.data.join("db.high");
     fs::write(&high, "3 events").unwrap();
 

@@ -1,4 +1,4 @@
-//! Each reason not to start is one line that says what to do, and nothing is touched.
+//! Each startup problem is reported in one line that says what to do, and nothing is changed.
 
 use std::fs;
 use std::net::UdpSocket;
@@ -30,7 +30,7 @@ impl Made {
         Layout::of(self.dir.path()).server(&Slot::new("s1").unwrap())
     }
 
-    /// The one line of what is wrong.
+    /// Returns the one-line error of `check`.
     fn error(&self) -> String {
         let error = check(&self.server().config()).unwrap_err().to_string();
         assert!(!error.contains('\n'), "{error}");
@@ -47,14 +47,15 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-fn a_new_server_is_good_and_stays_untouched() {
+fn new_server_passes_and_is_not_modified() {
     let made = Made::new();
     let (config, proof) = check(&made.server().config()).unwrap();
     assert_eq!((config.name, proof.identity.generation), (Slot::new("s1").unwrap(), 0));
     assert_eq!(fs::read_dir(made.server().data()).unwrap().count(), 0);
 }
 
-/// Clients of a killed server whose data is gone hear of it from the new one, and not from a silence.
+/// After a server loses its data, its replacement resets the old clients' connections instead of
+/// letting them time out.
 #[test]
 fn a_new_identity_ends_the_connections_of_the_old_one() {
     let made = Made::new();
@@ -66,7 +67,7 @@ fn a_new_identity_ends_the_connections_of_the_old_one() {
 }
 
 #[test]
-fn a_port_in_use_is_told() {
+fn port_in_use_is_reported() {
     let made = Made::new();
     let _taken = UdpSocket::bind(("127.0.0.1", made.port)).unwrap();
     let error = made.error();
@@ -74,7 +75,7 @@ fn a_port_in_use_is_told() {
 }
 
 #[test]
-fn a_key_of_another_certificate_is_told() {
+fn key_of_another_certificate_is_reported() {
     let (made, other) = (Made::new(), Made::new());
     copy(&other.server().key(), &made.server().key());
     let error = made.error();
@@ -82,7 +83,7 @@ fn a_key_of_another_certificate_is_told() {
 }
 
 #[test]
-fn a_certificate_of_another_cluster_is_told() {
+fn certificate_of_another_cluster_is_reported() {
     let (made, other) = (Made::new(), Made::new());
     copy(&other.server().key(), &made.server().key());
     copy(&other.server().cert(), &made.server().cert());
@@ -91,19 +92,19 @@ fn a_certificate_of_another_cluster_is_told() {
 }
 
 #[test]
-fn a_token_key_of_another_cluster_is_told() {
+fn token_key_of_another_cluster_is_reported() {
     let (made, other) = (Made::new(), Made::new());
     copy(&other.server().token_key(), &made.server().token_key());
     let error = made.error();
     assert!(error.contains("token.key: the token key belongs to cluster"), "{error}");
-    // One that an older version wrote says nothing of its cluster.
+    // A file from an older version does not name its cluster.
     let text = fs::read_to_string(other.server().token_key()).unwrap();
     fs::write(made.server().token_key(), text.lines().last().unwrap()).unwrap();
     made.identity();
 }
 
 #[test]
-fn a_certificate_of_another_slot_is_told() {
+fn certificate_of_another_server_is_reported() {
     let made = Made::new();
     let config = made.server().config();
     let text = fs::read_to_string(&config).unwrap().replace("name = \"s1\"", "name = \"s2\"");
@@ -116,7 +117,7 @@ fn a_certificate_of_another_slot_is_told() {
 }
 
 #[test]
-fn rubbish_in_any_file_is_told_with_its_name() {
+fn invalid_file_is_reported_by_name() {
     for file in ["server.toml", "server.pem", "server.key", "authority.pem", "token.key"] {
         let made = Made::new();
         fs::write(made.server().dir.join(file), "rubbish").unwrap();
@@ -129,7 +130,7 @@ fn rubbish_in_any_file_is_told_with_its_name() {
 }
 
 #[test]
-fn a_data_folder_in_use_is_told() {
+fn data_folder_in_use_is_reported() {
     let made = Made::new();
     let _used = DataDir::open(&made.server().data(), &made.identity()).unwrap();
     let error = made.error();
@@ -137,10 +138,10 @@ fn a_data_folder_in_use_is_told() {
 }
 
 #[test]
-fn an_address_that_this_machine_does_not_have_is_told() {
+fn unavailable_listen_address_is_reported() {
     let made = Made::new();
     let config = made.server().config();
-    // Kept for documentation: no machine has it.
+    // A documentation address, which no machine has.
     let text = fs::read_to_string(&config).unwrap();
     let listen = format!("listen = \"127.0.0.1:{}\"", made.port);
     fs::write(&config, text.replace(&listen, "listen = \"192.0.2.1:7400\"")).unwrap();
@@ -149,7 +150,7 @@ fn an_address_that_this_machine_does_not_have_is_told() {
 }
 
 #[test]
-fn a_server_that_listens_where_nobody_looks_for_it_is_told() {
+fn listen_address_of_the_wrong_family_is_reported() {
     let made = Made::new();
     let config = made.server().config();
     let text = fs::read_to_string(&config).unwrap();
@@ -160,7 +161,7 @@ fn a_server_that_listens_where_nobody_looks_for_it_is_told() {
 }
 
 #[test]
-fn data_that_root_copied_back_is_told_with_the_file() {
+fn data_owned_by_root_is_reported_with_the_file() {
     if !nix::unistd::Uid::effective().is_root() {
         return; // nobody else can give files away
     }
@@ -178,7 +179,7 @@ fn data_that_root_copied_back_is_told_with_the_file() {
 }
 
 #[test]
-fn data_of_another_disk_is_told() {
+fn data_of_another_server_is_reported() {
     let made = Made::new();
     drop(DataDir::open(&made.server().data(), &made.identity()).unwrap());
     made.identity();
@@ -188,7 +189,7 @@ fn data_of_another_disk_is_told() {
 }
 
 #[test]
-fn a_page_that_turns_guests_away_though_nobody_said_so_is_told() {
+fn refusing_web_guests_by_default_is_reported() {
     let made = Made::new();
     let file = made.server().config();
     let text = fs::read_to_string(&file).unwrap();

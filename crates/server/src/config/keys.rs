@@ -1,5 +1,5 @@
-//! Reads a file key by key. What is wrong is told with the file, the line, the key, and what would
-//! be right.
+//! Reads a TOML file key by key. Errors name the file, the line and the key, and say how to fix the
+//! problem.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -21,7 +21,7 @@ impl Source<'_> {
     }
 }
 
-/// Where a value stands.
+/// The location of a value.
 pub(super) struct Place<'a> {
     source: Source<'a>,
     line: usize,
@@ -29,7 +29,7 @@ pub(super) struct Place<'a> {
 }
 
 impl Place<'_> {
-    /// The value cannot be used; `what` says why, and what to write.
+    /// Creates an error for this value; `what` says what is wrong and how to fix it.
     pub(super) fn wrong(&self, what: impl Into<String>) -> ConfigError {
         ConfigError::Value {
             file: self.source.file.to_owned(),
@@ -50,7 +50,7 @@ pub(super) struct Section<'a> {
 }
 
 impl<'a> Section<'a> {
-    /// A whole file, which may have these keys and sections.
+    /// Parses a file that may have these keys and sections.
     pub(super) fn whole(source: Source<'a>, keys: &[&str]) -> Result<Self, ConfigError> {
         let table = DeTable::parse(source.text)
             .map_err(|error| super::not_toml(source.file, source.text, &error))?;
@@ -75,7 +75,7 @@ impl<'a> Section<'a> {
         }
     }
 
-    /// The sections of one name, each of which may have these keys.
+    /// Reads an array of tables, each of which may have these keys.
     pub(super) fn sections(
         &mut self,
         name: &'static str,
@@ -104,7 +104,7 @@ impl<'a> Section<'a> {
         self.source.file
     }
 
-    /// The section itself, for what is wrong with all of it.
+    /// Returns the section's own location, for errors about all of it.
     pub(super) fn place(&self) -> Place<'a> {
         Place { source: self.source, line: self.line, key: self.name.to_owned() }
     }
@@ -116,7 +116,7 @@ impl<'a> Section<'a> {
         Some((Place { source: self.source, line, key: self.path(key) }, value.into_inner()))
     }
 
-    /// A text that must be there.
+    /// Reads a required string.
     pub(super) fn text(
         &mut self,
         key: &str,
@@ -126,7 +126,7 @@ impl<'a> Section<'a> {
         found.ok_or_else(|| self.missing(key, &format!("{key} = {example:?}")))
     }
 
-    /// A text, if it is there.
+    /// Reads an optional string.
     pub(super) fn text_if_given(
         &mut self,
         key: &str,
@@ -142,7 +142,7 @@ impl<'a> Section<'a> {
         }
     }
 
-    /// The texts of a list, if it is there; a single one may stand without brackets.
+    /// Reads an optional list of strings. A single string may omit the brackets.
     pub(super) fn texts(
         &mut self,
         key: &str,
@@ -171,7 +171,7 @@ impl<'a> Section<'a> {
         list.into_iter().map(text).collect::<Result<Vec<_>, _>>().map(Some)
     }
 
-    /// A whole number from `least` on, as far as the type goes; `usual` if it is not there.
+    /// Reads an integer between `least` and the type's maximum. Defaults to `usual`.
     pub(super) fn number<T: TryFrom<u64> + Display>(
         &mut self,
         key: &str,
@@ -204,7 +204,7 @@ impl<'a> Section<'a> {
     fn missing(&self, key: &str, example: &str) -> ConfigError {
         ConfigError::Value {
             file: self.source.file.to_owned(),
-            // Of the whole file there is no line to look at.
+            // A missing top-level key has no line to point to.
             line: (!self.name.is_empty()).then_some(self.line),
             key: self.path(key),
             what: format!("it is missing; add a line such as {example}"),
@@ -227,7 +227,7 @@ impl<'a> Section<'a> {
     }
 }
 
-/// A value, for an error of one line.
+/// Formats a value for a one-line error.
 pub(super) fn shown(value: &DeValue<'_>) -> String {
     match value {
         DeValue::String(text) => format!("{text:?}"),

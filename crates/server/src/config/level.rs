@@ -1,11 +1,11 @@
-//! What is logged: a level, and others for parts of the program.
+//! Parses the log level setting: a default level, and levels for individual targets.
 //!
-//! `tracing-subscriber` takes a word that is no level for the name of a part, logs that part alone,
-//! and so nothing at all. Here such a word is refused, and errors are logged whatever the parts are.
+//! `tracing-subscriber` treats an unknown word as a target name and logs only that target, so a
+//! typo would silence the log. Such words are rejected here, and errors are always logged.
 
 use tracing_subscriber::EnvFilter;
 
-/// What people write, and the level it is.
+/// Each level and its accepted synonyms.
 const LEVELS: [(&str, &[&str]); 6] = [
     ("error", &["err", "errors", "critical", "fatal", "1"]),
     ("warn", &["warning", "warnings", "2"]),
@@ -15,7 +15,7 @@ const LEVELS: [(&str, &[&str]); 6] = [
     ("off", &["none", "0"]),
 ];
 
-/// The parts of the program that log: its crates.
+/// The crates that log.
 const PARTS: [&str; 10] = [
     "chatty_core",
     "chatty_net",
@@ -41,7 +41,7 @@ pub(super) fn filter(text: &str) -> Result<String, String> {
             filter.push(word.to_owned());
         } else if let Some((part, of_part)) = word.split_once('=') {
             let (part, of_part) = (part.trim(), of_part.trim());
-            // Other names are of libraries, which may be there or not.
+            // Other names may be libraries, which cannot be checked.
             if part.starts_with("chatty") && !is_part(part) {
                 return Err(wrong(part));
             }
@@ -71,7 +71,7 @@ fn level(word: &str) -> Option<&'static str> {
     LEVELS.iter().find(is_it).map(|(level, _)| *level)
 }
 
-/// Whether it is a part, a module in one, or what several have in common, such as `chatty`.
+/// Whether this is a known crate, a module in one, or a common prefix such as `chatty`.
 fn is_part(word: &str) -> bool {
     let name = word.split("::").next().unwrap_or_default();
     let is_it = |rest: &str| rest.is_empty() || rest.starts_with('_');
@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_level_is_understood_as_people_write_it() {
+    fn level_synonyms_are_accepted() {
         let levels = [
             ("warn", "warn"),
             ("warning", "warn"),
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn parts_have_levels_of_their_own_and_errors_of_the_rest_are_logged() {
+    fn targets_get_their_own_levels_and_errors_stay_logged() {
         let filters = [
             ("info, chatty_server = Debug", "info,chatty_server=debug"),
             ("chatty_net::endpoint=debug", "error,chatty_net::endpoint=debug"),
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_silence_the_log_by_mistake_is_refused_with_what_is_right() {
+    fn typos_are_rejected_with_the_valid_levels() {
         for word in
             ["", " , ", "warnign", "loud", "6", "info,verbos", "chatty_sever=debug", "a=b=c"]
         {

@@ -1,10 +1,10 @@
-//! What word processors, mails and web pages write instead of a plain quote or blank. People paste it, and it looks
-//! right.
+//! Detects typographic quotes and special spaces, which people paste from documents and web pages
+//! and which look like the plain ones.
 
 const QUOTES: [char; 10] = ['“', '”', '„', '‟', '‘', '’', '‚', '‛', '«', '»'];
 const BLANKS: [char; 5] = ['\u{a0}', '\u{2007}', '\u{202f}', '\u{200b}', '\u{feff}'];
 
-/// What is wrong with a line that is no TOML, if it was pasted from there.
+/// Explains an invalid TOML line if it contains such characters.
 pub(super) fn told(line: &str) -> Option<&'static str> {
     let code = code(line);
     if code.contains(QUOTES) {
@@ -16,7 +16,7 @@ pub(super) fn told(line: &str) -> Option<&'static str> {
     }
 }
 
-/// A line without its comment and its plain strings: these may have any character.
+/// Strips the comment and plain strings from a line, since those may contain any character.
 fn code(line: &str) -> String {
     let (mut code, mut rest) = (String::new(), line);
     while let Some(at) = rest.find(['"', '\'', '#']) {
@@ -26,7 +26,7 @@ fn code(line: &str) -> String {
         if mark == "#" {
             return code;
         }
-        // A string that does not end was perhaps meant to, with another quote.
+        // An unterminated string may have been closed with a typographic quote.
         let Some((_, behind)) = inside.split_once(mark) else { return code + inside };
         rest = behind;
     }
@@ -41,7 +41,7 @@ mod tests {
     use crate::config::parse;
 
     #[test]
-    fn quotes_and_blanks_of_other_programs_are_told_with_their_line() {
+    fn pasted_quotes_and_spaces_are_reported_with_their_line() {
         let lines = [
             ("name = “s1”", "type plain ones: \""),
             ("name = \"s1”", "type plain ones: \""),
@@ -57,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_comment_or_a_plain_string_has_is_not_held_against_it() {
+    fn comments_and_strings_are_ignored() {
         for line in ["name = s1 # “s1”", "data = \"/ann’s\" x", "data = '/my\u{a0}data' x"] {
             assert_eq!(told(line), None, "{line}");
         }

@@ -38,7 +38,7 @@ pub(crate) fn template(name: &Slot, listen: SocketAddr, servers: &[ServerAddr]) 
         [session_queue_bytes, live_queue_bytes, unsaved_bytes].map(|bytes| bytes / 1024);
     let watchdog = WATCHDOG.as_secs();
     let settled = Timing::default().settled.as_secs();
-    // What goes without saying, once there is a page.
+    // The defaults of the `[web]` section for this address.
     let (page, page_guests) = if listen.ip().is_loopback() {
         (format!("\"{listen}\""), "yes")
     } else {

@@ -57,7 +57,7 @@ fn every_commented_key_of_the_template_is_its_default() {
     let mut told = text();
     for key in keys {
         let commented = format!("# {key}");
-        // Each door has its own.
+        // Native clients and the web app each have this key.
         let times = if key == "guests = " { 2 } else { 1 };
         assert_eq!(told.matches(&commented).count(), times, "{key}");
         told = told.replace(&commented, key);
@@ -67,7 +67,7 @@ fn every_commented_key_of_the_template_is_its_default() {
 }
 
 #[test]
-fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
+fn each_error_is_one_line_with_file_line_key_and_fix() {
     let mistakes = [
         ("listen = ", "lisen = ", "lisen: unknown key"),
         (
@@ -136,7 +136,7 @@ fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
     for (right, wrong, told) in mistakes {
         let line = text().lines().position(|line| line.contains(right)).expect(right) + 1;
         let error = error(&text().replacen(right, wrong, 1));
-        // Of a server in the list, its heading.
+        // For a server entry, the error points to its heading.
         let near = (line - 2..=line)
             .any(|line| error.starts_with(&format!("/etc/chatty/server.toml, line {line}: ")));
         assert!(near, "line {line}: {error}");
@@ -145,7 +145,7 @@ fn each_mistake_is_one_line_with_file_line_and_key_and_what_is_right() {
 }
 
 #[test]
-fn what_is_missing_is_told_with_a_line_to_add() {
+fn missing_key_is_reported_with_a_line_to_add() {
     let missing = [
         ("data = \"data\"", "", "data: it is missing; add a line such as data = \"data\""),
         (
@@ -163,7 +163,7 @@ fn what_is_missing_is_told_with_a_line_to_add() {
 }
 
 #[test]
-fn the_page_is_on_loopback_by_itself_and_elsewhere_only_where_it_is_named() {
+fn web_app_is_enabled_by_default_only_on_loopback() {
     let web = |text: &str| parse(Path::new("/etc/chatty/server.toml"), text).unwrap().web;
     let here = web(&text());
     assert_eq!(here.listen, [SocketAddr::from(([127, 0, 0, 1], 7400))]);
@@ -182,7 +182,7 @@ fn the_page_is_on_loopback_by_itself_and_elsewhere_only_where_it_is_named() {
 }
 
 #[test]
-fn guests_come_in_by_a_page_on_loopback_and_elsewhere_only_where_that_is_said() {
+fn web_guests_are_allowed_by_default_only_on_loopback() {
     let guests = |line: &str| {
         let text = text().replace("# trusted_proxies = []", line);
         parse(Path::new("/etc/chatty/server.toml"), &text).unwrap().web.guests
@@ -195,7 +195,7 @@ fn guests_come_in_by_a_page_on_loopback_and_elsewhere_only_where_that_is_said() 
 }
 
 #[test]
-fn a_file_as_windows_saves_it_says_the_same() {
+fn crlf_line_endings_are_accepted() {
     let parse = |text: &str| parse(Path::new("f"), text).unwrap();
     assert_eq!(parse(&text().replace('\n', "\r\n")), parse(&text()));
 }

@@ -1,4 +1,5 @@
-//! The section `[web]`: the page, and the door that programs use where a network lets no UDP through.
+//! The `[web]` section: the web app, and the TCP listener that native clients use on networks that
+//! block UDP.
 
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -15,34 +16,35 @@ const KEYS: [&str; 6] = ["listen", "address", "certificate", "key", "trusted_pro
 /// How a server is reached over TCP.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Web {
-    /// Where to listen; nowhere: there is no page and no such door.
+    /// The addresses to listen on. If empty, there is no web app and no TCP fallback.
     pub listen: Vec<SocketAddr>,
-    /// How people open this server's page: `https://`, a host, perhaps a port, and nothing behind.
+    /// The public origin of this server's web app: `https://`, a host and an optional port.
     pub address: Option<String>,
-    /// What browsers are shown.
+    /// The certificate presented to browsers.
     pub certificate: Option<Certificate>,
-    /// Whose `X-Forwarded-For` is believed.
+    /// The proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Proxies,
-    /// Whether people without an account may come in here.
+    /// Whether people without an account may join in the web app.
     pub guests: Guests,
-    /// The pages of all servers as far as they are known, each once and this server's first.
+    /// The known web app origins of all servers, without duplicates and with this server's first.
     pub pages: Vec<String>,
     /// The address of each server's web app, if it is known to have one, in the order of `[[servers]]`.
     pub addresses: Vec<Option<String>>,
 }
 
 impl Web {
-    /// Where programs reach a server with that UDP address over TCP, if the others know it at `known`. Leaves out what
-    /// they try by themselves: the port of `known`, and 443 at the same host.
+    /// Returns the TCP addresses at which native clients reach a server that listens on `udp` and
+    /// is listed as `known`. Omits those that clients try anyway: the port of `known`, and 443 on
+    /// the same host.
     pub(crate) fn over_tcp(&self, udp: SocketAddr, known: &str) -> Vec<String> {
         let (host, _) = known.rsplit_once(':').unwrap_or((known, ""));
         let reached = |listener: &SocketAddr| {
             let ip = listener.ip();
-            // Behind a router that translates, the host has another address than the machine.
+            // Behind NAT, the public host differs from the machine's address.
             if ip.is_unspecified() || ip == udp.ip() {
                 return Some(format!("{host}:{}", listener.port()));
             }
-            // Another machine has a loopback of its own.
+            // A loopback address is useless to other machines.
             let is_shut = ip.to_canonical().is_loopback() && !is_loopback(host);
             (!is_shut).then(|| listener.to_string())
         };
@@ -62,13 +64,13 @@ impl Config {
 /// The files of a certificate that browsers trust.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Certificate {
-    /// The certificate, and those between it and its authority.
+    /// The certificate and its intermediates.
     pub chain: PathBuf,
     /// Its key.
     pub key: PathBuf,
 }
 
-/// A server of the list, as pages are found: where it listens, and what is said of its page.
+/// A `[[servers]]` entry, with the fields needed to find its web app.
 pub(super) struct Listed {
     pub(super) is_me: bool,
     pub(super) addr: String,
@@ -105,11 +107,11 @@ pub(super) fn web(
     for (text, at) in given.texts("trusted_proxies", "\"127.0.0.1\"")?.unwrap_or_default() {
         trusted_proxies.add(&text).map_err(|what| at.wrong(what))?;
     }
-    // Without encryption only this machine can use an address, unless a proxy stands in front.
+    // Without TLS, only this machine can use the listener, unless there is a proxy.
     let is_out = !trusted_proxies.is_empty()
         || listen.iter().any(|address| !address.ip().is_loopback())
         || address.as_ref().is_some_and(|page| page.starts_with("https://"));
-    // A page that the whole world can open has no guests, unless the configuration says so.
+    // A publicly reachable web app refuses guests by default.
     let guests = guests(&mut given, if is_out { Guests::Refused } else { Guests::Welcome })?;
     let here = listen.iter().find(|address| address.ip().is_loopback());
     let own_page = address.clone().or_else(|| here.map(|address| format!("http://{address}")));
@@ -141,7 +143,7 @@ fn certificate(given: &mut Section<'_>) -> Result<Option<Certificate>, ConfigErr
     }
 }
 
-/// Whether people without an account may come in by a door; `unsaid` if the configuration does not say.
+/// Reads a `guests` setting, with `unsaid` as the default.
 pub(super) fn guests(given: &mut Section<'_>, unsaid: Guests) -> Result<Guests, ConfigError> {
     let Some((text, at)) = given.text_if_given("guests", "yes")? else { return Ok(unsaid) };
     match text.to_lowercase().as_str() {
@@ -151,17 +153,17 @@ pub(super) fn guests(given: &mut Section<'_>, unsaid: Guests) -> Result<Guests, 
     }
 }
 
-/// The page of a server of the list. On loopback it is where the server is, unless something else is said.
+/// Returns the web app origin of a listed server. On loopback it defaults to the server's address.
 fn page_of(server: &Listed) -> Option<String> {
     let is_here = |addr: &str| addr.parse().is_ok_and(|at: SocketAddr| at.ip().is_loopback());
     let here = || is_here(&server.addr).then(|| format!("http://{}", server.addr));
     server.page.clone().or_else(here)
 }
 
-/// The address of a page as browsers write it: in small letters, without the port if it is the usual one.
+/// Normalizes an origin as browsers do: lowercase, and without the default port.
 ///
 /// # Errors
-/// What is wrong, and what would be right.
+/// What is wrong and how to fix it.
 pub(super) fn page(text: &str) -> Result<String, String> {
     let wrong = |what: &str| {
         Err(format!(
@@ -200,7 +202,7 @@ pub(super) fn page(text: &str) -> Result<String, String> {
     }
 }
 
-/// Whether a host, as it stands in an address, is this machine and no other.
+/// Whether the host of an address is loopback.
 pub(crate) fn is_loopback(host: &str) -> bool {
     let address = host.trim_start_matches('[').trim_end_matches(']').parse::<IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.to_canonical().is_loopback())
@@ -211,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_address_of_a_page_is_written_as_browsers_do() {
+    fn origins_are_normalized_as_in_browsers() {
         let good = [
             ("https://chat.example.org", "https://chat.example.org"),
             ("HTTPS://Chat.Example.org:443/", "https://chat.example.org"),
@@ -226,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_are_told_where_they_would_not_look_and_of_a_loopback_only_on_the_same_machine() {
+    fn tcp_addresses_omit_defaults_and_unreachable_loopback() {
         let told = |udp: &str, known: &str, listen: &[&str]| {
             let listen = listen.iter().map(|address| address.parse().unwrap()).collect();
             let web = Web { listen, ..Web::default() };
@@ -241,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_address_of_a_page_is_told_with_one_that_is() {
+    fn invalid_origin_is_reported_with_an_example() {
         let bad = [
             "chat.example.org",
             "ftp://chat.example.org",

@@ -1,4 +1,4 @@
-//! The other end of the door: what the commands say to a running server.
+//! The client side of the control socket: sends commands to a running server.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
@@ -10,33 +10,33 @@ use super::{Command, Otherwise, Reply, socket};
 use crate::config::Config;
 use crate::data_dir::{self, DataDirError};
 
-/// The longest line of an answer, in bytes.
+/// The maximum length of a reply line, in bytes.
 const REPLY_BYTES: u64 = 64 * 1024;
-/// Time for a server to end its process after it said that it stops.
+/// How long a server has to exit after it agreed to stop.
 const END_LIMIT: Duration = Duration::from_secs(10);
 
-/// Time to answer where it listens; a healthy server does so at once.
+/// How long a server has to report its address. A healthy server replies immediately.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 
-/// Why a running server did not do what was asked.
+/// Why a command to a running server failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AskError {
-    /// Nobody listens at the data folder's socket.
+    /// Nothing is listening on the data folder's socket.
     #[error("{}: no server uses this data folder ({source}); is it running, and do you have permission to \
      access it?", data.display())]
     NotRunning {
         /// The data folder.
         data: PathBuf,
-        /// What the system says.
+        /// The system error.
         source: io::Error,
     },
-    /// It says why it did not.
+    /// The server refused, for this reason.
     #[error("{0}")]
     Refused(String),
     /// The connection failed.
     #[error("the server's response was interrupted: {0}; see its log")]
     Cut(#[from] io::Error),
-    /// It is done and yet there.
+    /// The server finished the command but did not exit.
     #[error(
         "{}: the server agreed to stop, but still has its data folder locked after {END_LIMIT:?}; see its \
          log", data.display()
@@ -47,7 +47,7 @@ pub enum AskError {
     },
 }
 
-/// A command that was given.
+/// A command that was sent and awaits replies.
 struct Asked(BufReader<UnixStream>);
 
 impl Asked {
@@ -72,7 +72,7 @@ impl Asked {
         }
     }
 
-    /// Waits for the last word; `tell` is given what comes before.
+    /// Waits for the final reply, passing progress messages to `tell`.
     fn finish(&mut self, mut tell: impl FnMut(&str)) -> Result<String, AskError> {
         loop {
             match self.reply()? {
@@ -86,10 +86,10 @@ impl Asked {
     }
 }
 
-/// Drains a running server and waits until its process has ended; gives its last word.
+/// Drains a running server, waits until it has exited, and returns its final reply.
 ///
 /// # Errors
-/// See [`AskError`]. A server that could not be drained in time goes on as before.
+/// See [`ControlError`]. A server that could not be drained in time keeps running.
 pub fn drain(
     config: &Config,
     limit: Duration,
@@ -100,7 +100,7 @@ pub fn drain(
     let command = Command::Drain { limit_ms, otherwise };
     let what = Asked::begin(&config.data, &command)?.finish(tell)?;
     let until = Instant::now() + END_LIMIT;
-    // Its lock goes with the process.
+    // The lock is released when the process exits.
     while let Err(DataDirError::InUse { .. }) = data_dir::check_free(&config.data) {
         if Instant::now() >= until {
             return Err(AskError::DoesNotEnd { data: config.data.clone() });
@@ -110,43 +110,45 @@ pub fn drain(
     Ok(what)
 }
 
-/// Has a running server read its certificate and its log level again; tells what came of it.
+/// Makes a running server reload its certificate and log level, and returns the outcome.
 ///
 /// # Errors
-/// See [`AskError`]; what could not be used is then as it was.
+/// See [`ControlError`]. Whatever could not be loaded stays unchanged.
 pub fn reload(config: &Config) -> Result<String, AskError> {
     Asked::begin(&config.data, &Command::Reload)?.finish(|_| {})
 }
 
-/// Has a running server make a link to the cluster's page `/live`, good for an hour.
+/// Asks a running server for a link to the `/live` dashboard, valid for an hour.
 ///
 /// # Errors
-/// See [`AskError`].
+/// See [`ControlError`].
 pub fn live_link(config: &Config) -> Result<String, AskError> {
     Asked::begin(&config.data, &Command::Live)?.finish(|_| {})
 }
 
-/// Has a running server make a link: whoever opens it first owns the cluster. `tell` is given who does now.
+/// Asks a running server for a link that makes whoever opens it first the owner. `tell` receives
+/// the current owner.
 ///
 /// # Errors
-/// See [`AskError`].
+/// See [`ControlError`].
 pub fn owner_link(config: &Config, tell: impl FnMut(&str)) -> Result<String, AskError> {
     Asked::begin(&config.data, &Command::Owner)?.finish(tell)
 }
 
-/// Has a running server make a password reset link. Returns it once for programs and once for browsers, a line each.
+/// Asks a running server for a password reset link. Returns one line for native clients and one for
+/// browsers.
 ///
 /// # Errors
-/// See [`AskError`].
+/// See [`ControlError`].
 pub fn reset_link(config: &Config, nick: &str) -> Result<String, AskError> {
     Asked::begin(&config.data, &Command::Reset { nick: nick.to_owned() })?.finish(|_| {})
 }
 
-/// Where the server that uses the data folder listens; `None` if it does not say: it may be frozen, or
-/// older than this question.
+/// Returns the listening address of the server that uses the data folder, or `None` if it does not
+/// reply because it is frozen or too old.
 ///
 /// # Errors
-/// [`AskError::NotRunning`].
+/// [`ControlError::NotRunning`].
 pub(crate) fn listens(config: &Config) -> Result<Option<SocketAddr>, AskError> {
     let answer = || {
         let mut asked = Asked::begin(&config.data, &Command::Where)?;
@@ -160,10 +162,10 @@ pub(crate) fn listens(config: &Config) -> Result<Option<SocketAddr>, AskError> {
     }
 }
 
-/// Asks a running server for a backup: its bytes, to be read to the end.
+/// Asks a running server for a backup, and returns a reader of its bytes.
 ///
 /// # Errors
-/// See [`AskError`].
+/// See [`ControlError`].
 pub fn backup(config: &Config) -> Result<impl Read + use<>, AskError> {
     let mut asked = Asked::begin(&config.data, &Command::Backup)?;
     match asked.reply()? {

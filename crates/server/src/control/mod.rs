@@ -1,10 +1,10 @@
-//! The operator's words to a running server, and the socket that they go through: `control.sock` in
-//! its data folder, for whoever may write there (the server's user and root). What the server does
-//! about them is in `operator`.
+//! The control protocol between `chatty-server` commands and a running server. It uses
+//! `control.sock` in the data folder, which only the server's user and root can access. The server
+//! side is in `operator`.
 //!
-//! One connection, one command. The command is one line, an object such as `{"do":"drain"}`; the
-//! answers are objects too, one a line, and the last of them has `done` or `error`. A backup is the
-//! exception: after its first line the bytes of the backup follow until the end.
+//! Each connection carries one command, a JSON line such as `{"do":"drain"}`. The replies are JSON
+//! lines too, and the last one has `done` or `error`. A backup is the exception: its bytes follow
+//! the first reply, until the end of the stream.
 
 mod ask;
 mod socket;
@@ -15,25 +15,25 @@ pub(crate) use ask::listens;
 pub use ask::{AskError, backup, drain, live_link, owner_link, reload, reset_link};
 pub(crate) use socket::Socket;
 
-/// What the operator wants.
+/// An operator's command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "lowercase", deny_unknown_fields)]
 pub(crate) enum Command {
-    /// Send the clients away, wait until the log is everywhere, stop.
+    /// Move the clients away, wait until the log is replicated, and stop.
     Drain {
-        /// The most milliseconds that this may take.
+        /// The timeout in milliseconds.
         limit_ms: u64,
-        /// What to do if it takes longer.
+        /// What to do on timeout.
         #[serde(default)]
         otherwise: Otherwise,
     },
-    /// Read the certificate's files and the log's level again.
+    /// Reload the certificate files and the log level.
     Reload,
-    /// Tell the UDP address where it listens.
+    /// Report the UDP listening address.
     Where,
-    /// Give everything that is on disk.
+    /// Send a backup of everything on disk.
     Backup,
-    /// Make a link to the cluster's page `/live`.
+    /// Create a link to the `/live` dashboard.
     Live,
     /// Make a link for a new owner of the cluster.
     Owner,
@@ -44,14 +44,14 @@ pub(crate) enum Command {
     },
 }
 
-/// What becomes of a server that is not drained in time.
+/// What a server does when a drain times out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Otherwise {
-    /// It goes on.
+    /// It keeps running.
     #[default]
     Resume,
-    /// It stops all the same, and says what it leaves behind.
+    /// It stops anyway, and reports what is not replicated.
     Stop,
 }
 
@@ -59,11 +59,11 @@ pub enum Otherwise {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Reply {
-    /// How it goes.
+    /// A progress message.
     Progress(String),
-    /// It is done.
+    /// The command succeeded.
     Done(String),
-    /// It is not, and why; nothing was changed.
+    /// The command failed for this reason. Nothing was changed.
     Error(String),
     /// The bytes follow.
     Bytes,

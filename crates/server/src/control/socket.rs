@@ -1,4 +1,4 @@
-//! The socket's file: private from its first moment, of any path length, and never stale.
+//! The control socket's file: private from creation, usable at any path length, and never stale.
 
 use std::fs::{self, File};
 use std::io;
@@ -20,7 +20,7 @@ const PATH_BYTES_MAX: usize = 100;
 /// A folder, and a path to it that is short enough for a socket's address.
 struct Folder {
     path: PathBuf,
-    // The path may lead through it.
+    // The path may go through this descriptor.
     _open: Option<File>,
 }
 
@@ -35,7 +35,7 @@ impl Folder {
     }
 }
 
-/// The socket of a running server; dropped, its file is gone.
+/// The control socket of a running server. Dropping it removes the file.
 pub(crate) struct Socket {
     listener: UnixListener,
     file: PathBuf,
@@ -53,7 +53,7 @@ impl Socket {
         files::remove(&new)?;
         let listener = StdListener::bind(&new)?;
         listener.set_nonblocking(true)?;
-        // Under its name only when nobody else may connect; that replaces a stale one, too.
+        // Rename it into place only once it is private. That also replaces a stale socket.
         fs::set_permissions(&new, fs::Permissions::from_mode(0o600))?;
         fs::rename(&new, folder.path.join(NAME))?;
         Ok(Self { listener: UnixListener::from_std(listener)?, file: dir.join(NAME) })
@@ -66,7 +66,7 @@ impl Socket {
 
 impl Drop for Socket {
     fn drop(&mut self) {
-        // Left behind, it is replaced by the next start.
+        // If this fails, the next start replaces the file.
         let _ = fs::remove_file(&self.file);
     }
 }

@@ -12,7 +12,7 @@ fn long_folder(dir: &Path) -> std::path::PathBuf {
 }
 
 #[tokio::test]
-async fn the_socket_is_private_replaces_a_stale_one_and_may_lie_deep() {
+async fn socket_is_private_replaces_a_stale_one_and_allows_long_paths() {
     let dir = TempDir::new().unwrap();
     for folder in [dir.path().to_owned(), long_folder(dir.path())] {
         let file = folder.join("control.sock");

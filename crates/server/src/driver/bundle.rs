@@ -1,26 +1,26 @@
-//! Items for the same clients, one behind the other.
+//! Batches consecutive items for the same clients.
 //!
-//! What is said in a room within a tick goes to the same clients. So it is put together, and each of their queues takes
-//! many lines at once.
+//! Messages sent to a room within a tick have the same recipients, so they are encoded together and
+//! each client's queue takes many at once.
 
 use chatty_core::id::SessionId;
 use chatty_core::session::Item;
 
 use crate::encode::{TooLong, append};
 
-/// A bundle with this many bytes is full. By then it costs little for each item to hand it over.
+/// A bundle is full at this size, at which the hand-over cost per item is small.
 const FULL_BYTES: usize = 4 * 1024;
 
-/// See the module.
+/// Encoded items for one set of sessions.
 #[derive(Debug, Default)]
 pub(super) struct Bundle {
-    /// To whom they go.
+    /// The recipients.
     pub(super) sessions: Vec<SessionId>,
-    /// How many they are.
+    /// The number of items.
     pub(super) items: u32,
-    /// As they travel.
+    /// The encoded items.
     pub(super) bytes: Vec<u8>,
-    /// What they count for.
+    /// Their total cost for backpressure.
     pub(super) cost: usize,
 }
 
@@ -30,16 +30,16 @@ impl Bundle {
         Self { sessions, ..Self::default() }
     }
 
-    /// Whether the next item for these clients belongs to it.
+    /// Whether the next item for these clients can be added.
     pub(super) fn takes(&self, sessions: &[SessionId]) -> bool {
         self.sessions == sessions && self.bytes.len() < FULL_BYTES
     }
 
-    /// Puts an item behind the others.
+    /// Appends an item.
     pub(super) fn add(&mut self, item: &Item, cost: usize) {
         if let Err(TooLong(bytes)) = append(item, &mut self.bytes) {
             tracing::error!(bytes, "a response to a client is too large to send");
-            // That is short.
+            // The replacement is short, so this cannot fail.
             let _ = append(&item.too_long(), &mut self.bytes);
         }
         self.items += 1;
@@ -61,7 +61,7 @@ mod tests {
         Item::Done(Plain { request: RequestId(request) })
     }
 
-    /// What a client reads of these.
+    /// Returns the items as a client decodes them.
     async fn read(items: &[Item]) -> Vec<Item> {
         let mut bundle = Bundle::default();
         items.iter().for_each(|item| bundle.add(item, 0));
@@ -73,14 +73,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn items_are_read_one_after_the_other_and_a_refusal_in_place_of_one_that_is_too_long() {
+    async fn oversized_item_is_replaced_by_a_refusal() {
         let long = Item::Fact(Fact { number: 1, what: vec![0; FRAME_BYTES_MAX] });
         let read = read(&[done(1), long.clone(), done(2)]).await;
         assert_eq!(read, [done(1), long.too_long(), done(2)]);
     }
 
     #[test]
-    fn a_bundle_is_for_the_same_clients_until_it_is_full() {
+    fn bundle_accepts_the_same_recipients_until_full() {
         let all = [SessionId(1), SessionId(2)];
         let mut bundle = Bundle::to(all.to_vec());
         bundle.add(&done(1), 10);

@@ -1,8 +1,8 @@
-//! The threads that wait for the disk, so that nothing else does.
+//! The threads that do blocking disk I/O.
 //!
-//! One writes: a commit may take long when the database turns over its journal. Two read. A write
-//! that fails is tried again for as long as it takes (a full disk is emptied some day); nothing is
-//! acknowledged meanwhile. Damage ends the run: it is cut out before the next.
+//! One thread writes; a commit can take long while the database rotates its journal. Two threads
+//! read. A failed write is retried indefinitely, since a full disk may be cleared, and nothing is
+//! acknowledged meanwhile. Damage ends the run, and is repaired before the next.
 
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -18,18 +18,18 @@ use crate::inbox::{Doors, Event};
 use crate::store::guarded;
 
 const READERS: usize = 2;
-/// A failed write is repeated after this, doubling…
+/// The first retry delay of a failed write. It doubles each time.
 const RETRY_MIN: Duration = Duration::from_millis(100);
-/// … up to this.
+/// The maximum retry delay.
 const RETRY_MAX: Duration = Duration::from_secs(5);
 
-/// How often to check for room while nothing is written.
+/// How often to check the free space while idle.
 const LOOK: Duration = Duration::from_secs(1);
 
 type Write = (PersistToken, Arc<Batch>);
 type Read = (ReadToken, Query);
 
-/// See the module.
+/// A handle to the disk threads.
 pub(super) struct Disk {
     writes: Sender<Write>,
     reads: Sender<Read>,
@@ -61,12 +61,12 @@ impl Disk {
         Ok(Self { writes, reads, writer })
     }
 
-    /// Writes a batch; `Persisted` comes when it is durable.
+    /// Queues a batch. `Persisted` follows once it is durable.
     pub(super) fn write(&self, token: PersistToken, batch: Arc<Batch>) -> Result<(), Gone> {
         self.writes.send((token, batch)).map_err(|_| Gone)
     }
 
-    /// Reads; `ReadDone` comes.
+    /// Queues a query. `ReadDone` follows.
     pub(super) fn read(&self, token: ReadToken, query: Query) -> Result<(), Gone> {
         self.reads.send((token, query)).map_err(|_| Gone)
     }
@@ -75,7 +75,7 @@ impl Disk {
     pub(super) fn stop(self) {
         let Self { writes, reads, writer } = self;
         drop((writes, reads));
-        // It ended by a panic if this fails, and said so.
+        // This fails only if the thread panicked, which was already reported.
         let _ = writer.join();
     }
 }
@@ -84,7 +84,7 @@ fn lock<T>(what: &Mutex<T>) -> MutexGuard<'_, T> {
     what.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// `writing` is held from the beginning of a write until it is told.
+/// The loop of a reader thread. `writing` is held from the start of a write until it is reported.
 fn read(reader: &impl Reader, jobs: &Mutex<Receiver<Read>>, writing: &Mutex<()>, doors: &Doors) {
     loop {
         let job = lock(jobs).recv();
@@ -98,15 +98,15 @@ fn read(reader: &impl Reader, jobs: &Mutex<Receiver<Read>>, writing: &Mutex<()>,
             Rows::Failed(error.to_string())
         });
         if let Rows::Scrubbed(Piece { miscount: Some(_), .. }) = &rows {
-            // The database shows a write before it returns from it, at times long before. If that were told later, the
-            // lines in it would be taken for damage.
+            // A write becomes visible before its commit returns, sometimes long before. If this
+            // result were reported first, the new messages would be mistaken for damage.
             drop(lock(writing));
         }
         doors.tell(Event::Input(Input::ReadDone(token, rows)));
     }
 }
 
-/// Whether the disk has room, as it was told.
+/// Whether the disk had free space at the last report.
 struct Room(bool);
 
 impl Room {
@@ -171,10 +171,10 @@ mod tests {
     use super::*;
     use crate::inbox::{Inbox, inbox};
 
-    /// A disk that says when a write begins, and ends it when it is told to.
+    /// A store that signals when a write starts, and finishes it on command.
     struct Slow(Sender<()>, Receiver<()>);
 
-    /// Finds that every room has other lines than its sum says.
+    /// A reader that reports a checksum mismatch for every room.
     #[derive(Clone)]
     struct Miscounting;
 
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_miscounted_room_is_told_behind_the_write_that_it_may_have_lines_of() {
+    async fn miscount_is_reported_after_the_write_in_progress() {
         let ((begun, begins), (end, ends)) = (mpsc::channel(), mpsc::channel());
         let (doors, mut inbox) = inbox();
         let disk = Disk::start(Slow(begun, ends), &doors).unwrap();
@@ -223,7 +223,7 @@ mod tests {
         let at = At::Room(RoomAt::begin(RoomId::new(1)));
         let scrub = Query::Scrub { at, within: Arc::default(), rooms: Arc::default() };
         assert!(disk.read(ReadToken(0), scrub).is_ok());
-        // Nobody else waits for the write.
+        // Other reads do not wait for the write.
         for nth in 1..100 {
             assert!(disk.read(ReadToken(nth), Query::Lines(Vec::new())).is_ok());
             assert_eq!(next(&mut inbox).await, format!("read {nth}"));

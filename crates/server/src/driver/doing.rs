@@ -1,4 +1,4 @@
-//! What the loop is doing, in the words of the watchdog.
+//! Maps inputs and outputs to the activities that the watchdog reports.
 
 use chatty_core::io::{Input, Output};
 

@@ -1,4 +1,4 @@
-//! Links that come and go: which connection becomes one, and what is told of their ends.
+//! Link lifecycle in the driver: which connection becomes a link, and how closed links are logged.
 
 use std::time::Duration;
 
@@ -12,11 +12,12 @@ use crate::close::{self, DONE, DUPLICATE, DUPLICATE_DISK, Lost, REFUSED};
 use crate::inbox::Ready;
 use crate::links::{Admission, duplicate};
 
-/// A link that ends sooner than this is told once, however often that happens again.
+/// A link that closes sooner than this is logged once, however often that repeats.
 const BRIEF: Duration = Duration::from_secs(10);
 
 impl Driver {
-    /// A connection says that it is another server. The old link stays until it is known that the new one is right.
+    /// Handles a peer connection that has sent its hello. The old link stays until the new one is
+    /// known to be valid.
     pub(super) fn on_link_ready(&mut self, ready: Ready) {
         let peer = &ready.peer;
         if let Err(why) = self.replica.admits(peer) {
@@ -37,7 +38,7 @@ impl Driver {
         }
     }
 
-    /// The old run of a disk answers: the new one is a copy.
+    /// If the old run of a server responds, the new one is a copy.
     pub(super) fn on_pong(&mut self, link: LinkId, pong: Ping) {
         let Some((old, _)) = self.links.peer(link) else { return };
         let Some(copy) = self.contests.answered(old, Time::from_micros(pong.sent_micros)) else {
@@ -62,7 +63,7 @@ impl Driver {
     }
 
     pub(super) fn on_link_lost(&mut self, link: LinkId, lost: &Lost) {
-        // A link that was closed here is not there any more, and the replica knows.
+        // A link that was closed locally is already removed, and the replica knows.
         if let Some((peer, _)) = self.links.peer(link) {
             let slot = peer.slot.clone();
             if lost.code == Some(DUPLICATE_DISK) {
@@ -71,7 +72,7 @@ impl Driver {
             }
             self.tell_end(link, "lost", &lost.why);
             if lost.code == Some(DUPLICATE) {
-                // It is replaced, and what replaces it is told.
+                // The link was replaced, so log its replacement.
                 self.brief.remove(&slot);
             }
             self.links.close(link, DONE, "");
@@ -79,8 +80,8 @@ impl Driver {
         }
     }
 
-    /// Tells why a link ends. One that is made and ended again and again (another server is fenced,
-    /// say) is told once, and that it was made too.
+    /// Logs why a link closed. A link that keeps opening and closing, for example to a fenced
+    /// server, is logged only once.
     pub(super) fn tell_end(&mut self, link: LinkId, how: &str, why: &str) {
         let Some((peer, age)) = self.links.peer(link) else { return };
         let (slot, run) = (peer.slot.clone(), peer.origin);

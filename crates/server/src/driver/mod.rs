@@ -1,10 +1,9 @@
-//! The loop around the replica: one task owns it, and nothing in the loop waits for a peer, a
-//! client or a disk.
+//! The event loop around the replica. One task owns the replica, and the loop never waits for a
+//! peer, a client or the disk.
 //!
-//! A tick takes what has come, up to 64 KiB or 5 ms, hands each input to the replica, flushes it,
-//! and makes one call for each output. At low load it begins with the first input; at high load
-//! things gather for some milliseconds first: see [`pace`]. Results come back through
-//! [`crate::inbox`].
+//! A tick takes pending inputs, up to 64 KiB or 5 ms, passes them to the replica, flushes it, and
+//! executes each output. At low load a tick starts with the first input; at high load inputs are
+//! batched for a few milliseconds (see [`pacing`]). Results come back through the inbox.
 
 mod bundle;
 mod disk;
@@ -38,30 +37,30 @@ use disk::Disk;
 use doing::{doing_input, doing_output};
 use pace::Pace;
 
-/// A tick takes inputs up to this many bytes…
+/// The maximum bytes of input per tick.
 const TICK_BYTES: usize = 64 * 1024;
-/// … or for this long.
+/// The maximum time spent on inputs per tick.
 const TICK_TIME: Duration = Duration::from_millis(5);
-/// The longest time from the order to stop until clients have been told where to go and all is written.
+/// The maximum time from a stop request until clients are redirected and everything is written.
 const STOP_LIMIT: Duration = Duration::from_millis(1000);
-/// Of that, the time for what was sent before to be written and acknowledged.
+/// The part of that time for writing and acknowledging earlier sends.
 const ACK_LIMIT: Duration = Duration::from_millis(250);
-/// The same line of the replica is logged once in this time.
+/// The same log message from the replica is logged at most once in this interval.
 const SAME_LINE: Duration = Duration::from_secs(60);
-/// The most lines remembered for that.
+/// The maximum number of messages remembered for that.
 const LINES: usize = 64;
 
-/// The steady clock and the wall clock, as the replica wants them.
+/// The monotonic and wall clocks, in the replica's types.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock(Instant);
 
 impl Clock {
-    /// Time begins.
+    /// Starts the monotonic clock at zero.
     pub(crate) fn start() -> Self {
         Self(Instant::now())
     }
 
-    /// Now.
+    /// Returns the current time.
     pub(crate) fn now(self) -> Now {
         Now {
             time: Time::from_micros(
@@ -76,57 +75,57 @@ impl Clock {
     }
 }
 
-/// The replica and what it speaks through.
+/// The replica and its I/O.
 pub(crate) struct Driver {
     replica: Replica,
     clock: Clock,
     disk: Disk,
     passwords: Passwords,
     links: Links,
-    /// What this server's hellos say.
+    /// The disk health that this server announces in its hellos.
     standing: watch::Sender<Standing>,
     contests: Contests,
     sessions: BTreeMap<SessionId, Arc<Queue>>,
     pace: Pace,
-    /// What some clients are to be told, until the next item is for others.
+    /// Items being batched, until the next item has other recipients.
     bundle: Bundle,
-    /// Sessions whose items wait to be sent together with others, and until when, in this order.
+    /// Sessions whose output is held back for batching, ordered by deadline.
     held: VecDeque<(Instant, SessionId)>,
     doors: Doors,
     inbox: Inbox,
     writing: Writing,
     stage: Stage,
-    /// A drain has told the clients where to go; those that did not are closed then.
+    /// When to close the sessions that have not left after a drain redirected them.
     hand_over_at: Option<Instant>,
     pulse: Pulse,
     lines: BTreeMap<String, Instant>,
-    /// Runs whose last link did not live long.
+    /// Runs whose last link was short-lived.
     brief: BTreeMap<Slot, Origin>,
-    /// What is wrong with the database.
+    /// The database damage that was found, if any.
     damage: Option<String>,
-    /// Whether somebody told it to stop.
+    /// Whether a stop was requested.
     asked_to_stop: bool,
 }
 
 /// Why a run ended before it was told to stop.
 #[derive(Debug)]
 pub(crate) enum Ended {
-    /// The database is damaged: it has to be mended before the next run.
+    /// The database is damaged and must be repaired before the next run.
     Damaged(String),
-    /// The same, found while it was stopping: there is no next run for now.
+    /// Damage was found while stopping, so there is no restart.
     DamagedAtEnd(String),
-    /// It cannot go on.
+    /// A fatal error.
     Failed(String),
 }
 
-/// How much of what had come a tick took.
+/// How much of the pending input a tick consumed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Taken {
     All,
     Some,
 }
 
-/// Whether the disk is at work on a batch.
+/// Whether a batch is being written.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Writing {
     Yes,
@@ -135,7 +134,7 @@ enum Writing {
 
 enum Stage {
     Running,
-    /// Since then; sessions are told, then closed.
+    /// Stopping since this time. Sessions are notified and then closed.
     Stopping(Instant),
     Failed(String),
 }
@@ -211,7 +210,7 @@ impl Driver {
                 }
             }
         }
-        // A write that the disk refuses again and again is not waited for: nobody was told of it.
+        // Don't wait for a write that keeps failing; it was never acknowledged.
         if self.writing == Writing::No {
             self.disk.stop();
         }
@@ -222,7 +221,7 @@ impl Driver {
         }
     }
 
-    /// When the replica, or a stop, has something to do; soon, for the watchdog to see.
+    /// Returns the next deadline. It is never far off, so that the watchdog sees the loop running.
     fn due(&self) -> tokio::time::Instant {
         let due = self.replica.next_deadline().map(|time| self.clock.instant(time));
         let stop = match self.stage {
@@ -278,13 +277,13 @@ impl Driver {
         if let Stage::Stopping(since) = self.stage
             && (self.writing == Writing::No || since.elapsed() >= ACK_LIMIT)
         {
-            // Whoever is still attached has been told where to go, and what became of its sends.
+            // The remaining sessions have been redirected and know the outcome of their sends.
             self.sessions.values().for_each(|queue| queue.finish());
         }
         taken
     }
 
-    /// Lets what has waited long enough for company be written.
+    /// Releases output that has been held back long enough.
     fn ring(&mut self, now: Instant) {
         while let Some((_, session)) = self.held.pop_front_if(|(until, _)| *until <= now) {
             if let Some(queue) = self.sessions.get(&session) {
@@ -293,7 +292,8 @@ impl Driver {
         }
     }
 
-    /// Hands the bundle to the writers of its sessions: at once, or with what follows.
+    /// Passes the bundle to its sessions' queues, either for immediate sending or to be batched
+    /// with what follows.
     fn deliver(&mut self) {
         let Bundle { sessions, items, bytes, cost } = std::mem::take(&mut self.bundle);
         let frames = Frame { bytes: bytes.into(), cost };
@@ -309,8 +309,9 @@ impl Driver {
         }
     }
 
-    /// What hellos say from now on. The others go by the hello with which their link began. What one of them has found
-    /// out about this disk must count for all, so the links are made anew.
+    /// Publishes the disk health for future hellos. Peers use the value from the hello that opened
+    /// their link. A rollback that one peer detected must reach all of them, so the links are
+    /// reopened.
     fn tell_standing(&mut self) {
         let standing = self.replica.broadcast().standing();
         if self.standing.send_replace(standing) == standing || standing != Standing::RolledBack {
@@ -372,7 +373,7 @@ impl Driver {
         self.handle(Input::Stop);
     }
 
-    /// The run ends in good order, so that the damage can be cut out.
+    /// Stops the run cleanly, so that the damage can be repaired.
     fn on_damage(&mut self, why: String) {
         if self.damage.is_none() {
             tracing::error!("DAMAGED: the database in the data folder: {why}");
@@ -390,7 +391,7 @@ impl Driver {
                 self.handle(Input::Drain);
                 self.hand_over_at = Some(Instant::now() + ACK_LIMIT);
             }
-            // Whoever asked may be gone.
+            // The requester may be gone.
             Ask::Drained(answer) => drop(answer.send(self.replica.drain())),
             Ask::Resume => {
                 self.hand_over_at = None;
@@ -486,7 +487,7 @@ impl Driver {
         }
     }
 
-    /// What goes on for long is told now and then, not each time that a server tries.
+    /// Logs a message, suppressing repeats so that retries do not flood the log.
     fn log(&mut self, severity: Severity, line: String) {
         self.lines.retain(|_, at| at.elapsed() < SAME_LINE);
         if self.lines.contains_key(&line) {

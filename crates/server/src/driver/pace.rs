@@ -12,22 +12,22 @@
 
 use std::time::{Duration, Instant};
 
-/// With fewer frames a second than this, in and out, nothing waits.
+/// Below this many frames per second, in and out, nothing is delayed.
 const CALM: f64 = 5_000.0;
-/// From this many on, things wait as long as they may.
+/// From this rate on, the delays are at their maximum.
 const BUSY: f64 = 20_000.0;
-/// The longest time from the beginning of one tick to that of the next. A message passes some five of them on its way
-/// to `replicated`.
+/// The maximum time between the starts of two ticks. A message passes through about five ticks
+/// until it is `replicated`.
 const GAP_MAX: Duration = Duration::from_millis(3);
 /// The longest time that an item waits for others to the same client.
 const HOLD_MAX: Duration = Duration::from_millis(15);
-/// How long frames are counted.
+/// The window over which the rate is measured.
 const WINDOW: Duration = Duration::from_millis(50);
 
-/// See the module.
+/// Measures the load and derives the batching delays.
 #[derive(Debug)]
 pub(super) struct Pace {
-    /// Since when frames are counted.
+    /// The start of the current window.
     since: Instant,
     frames: u32,
     /// Between calm (0) and busy (1).
@@ -39,12 +39,12 @@ impl Pace {
         Self { since: now, frames: 0, load: 0.0 }
     }
 
-    /// This many frames came, or are to go.
+    /// Counts incoming or outgoing frames.
     pub(super) const fn add(&mut self, frames: u32) {
         self.frames = self.frames.saturating_add(frames);
     }
 
-    /// The end of a tick.
+    /// Updates the load at the end of a tick.
     pub(super) fn count(&mut self, now: Instant) {
         let span = now.duration_since(self.since);
         if span >= WINDOW {
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_waits_while_there_is_little_to_do_and_no_longer_than_it_may_at_any_rate() {
+    fn delays_are_zero_when_calm_and_capped_when_busy() {
         let start = Instant::now();
         let at = |rate: u32| {
             let mut pace = Pace::start(start);

@@ -1,4 +1,4 @@
-//! How many clients each address has here, so that people with few addresses leave places to others.
+//! Limits the number of clients per address, so that a few addresses cannot use up the server.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use chatty_net::endpoint::network;
 
-/// Who is here from where. Clones are the same.
+/// Counts clients by address. Clones share the counts.
 #[derive(Clone)]
 pub(super) struct Addresses {
     max: usize,
@@ -14,9 +14,9 @@ pub(super) struct Addresses {
     here: Arc<Mutex<BTreeMap<IpAddr, usize>>>,
 }
 
-/// A client's place at its address; free again when dropped.
+/// One client's share of its address's limit, released on drop.
 pub(super) struct Here {
-    /// How many were there when it came, itself included.
+    /// The number of clients at this address when it connected, including itself.
     pub(super) nth: usize,
     addresses: Addresses,
     network: IpAddr,
@@ -28,7 +28,7 @@ impl Addresses {
         Self { max, here: Arc::default() }
     }
 
-    /// One more client at that address, if it may have one.
+    /// Admits one more client from this address, if it is under the limit.
     pub(super) fn take(&self, address: IpAddr) -> Option<Here> {
         let network = network(address);
         let mut here = self.here.lock().unwrap_or_else(PoisonError::into_inner);
@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_address_has_so_many_clients_and_others_have_theirs() {
+    fn limit_applies_to_each_address_separately() {
         let addresses = Addresses::new(2);
         let take = |text: &str| addresses.take(text.parse().unwrap());
         let (first, second) = (take("10.0.0.1").unwrap(), take("::ffff:10.0.0.1").unwrap());

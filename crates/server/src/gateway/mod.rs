@@ -1,6 +1,6 @@
-//! How clients are attached. A gateway turns their words into requests and items into their words,
-//! and decides nothing. There are two doors: QUIC, and TCP for browsers and for programs on networks
-//! that let no UDP through.
+//! Client connections. A gateway decodes requests and encodes items, and makes no decisions. There
+//! are two transports: QUIC, and TCP for browsers and for native clients on networks that block
+//! UDP.
 
 mod addresses;
 mod pieces;

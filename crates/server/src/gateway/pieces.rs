@@ -1,5 +1,5 @@
-//! Items on their way over TCP: in small pieces, each a sign of life for a client on a slow line, which
-//! hears of nothing but whole messages and whole records of TLS.
+//! Splits output for TCP clients into small chunks. A client only sees complete WebSocket messages
+//! and TLS records, so on a slow link each chunk serves as a sign of life.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -9,18 +9,18 @@ use bytes::{BufMut, Bytes, BytesMut};
 use super::sessions::Session;
 use crate::queue::{Frame, Queue};
 
-/// The largest piece: a second of a line of 1 KB/s, half of what a client waits before it gives up.
+/// The maximum chunk size: one second at 1 KB/s, which is half of a client's timeout.
 pub(super) const PIECE_BYTES: usize = 1 << 10;
 
-/// A piece of what a client is told; where it ends means nothing.
+/// A chunk of a client's output. Its boundaries have no meaning.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Piece {
     pub(super) bytes: Bytes,
-    /// What the items that end in it count for, once it has left.
+    /// The cost of the items that end in this chunk, released once it is sent.
     pub(super) cost: usize,
 }
 
-/// Cuts what is queued for a session.
+/// Splits a session's queued output into chunks.
 pub(super) struct Pieces {
     queue: Arc<Queue>,
     /// Taken from the queue.
@@ -32,7 +32,7 @@ impl Pieces {
         Self { queue: session.queue.clone(), frames: VecDeque::new() }
     }
 
-    /// The next one; `None` when the session is to be closed. Cancelling loses nothing.
+    /// Returns the next chunk, or `None` when the session is to be closed. Cancel safe.
     pub(super) async fn next(&mut self) -> Option<Piece> {
         if self.frames.is_empty() {
             self.frames = self.queue.next().await.into();
@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn items_are_cut_where_it_suits_and_count_once_their_end_has_left() {
+    async fn items_are_split_and_counted_in_their_last_chunk() {
         let queue = Arc::new(Queue::default());
         let all: Vec<u8> = (0..=255).cycle().take(2555).collect();
         let mut rest = Bytes::from(all.clone());

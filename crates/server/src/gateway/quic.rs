@@ -1,5 +1,5 @@
-//! Clients over QUIC: one bidirectional stream, opened by the client; requests one way, items the
-//! other, framed as between servers.
+//! Clients over QUIC. The client opens one bidirectional stream, which carries requests one way and
+//! items the other, framed as between servers.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! A client's session, whichever door it came through: who may come in, how bytes become requests, and
-//! when it is over. What carries the bytes is for the doors.
+//! The transport-independent part of a client session: admission, request decoding and closing.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -25,38 +24,39 @@ use crate::queue::{Frame, Queue};
 
 /// The largest request, in bytes. Leaves room for the longest message.
 const REQUEST_BYTES_MAX: usize = 64 << 10;
-/// The largest first request, in bytes: its cursor names the runs of all servers, up to 20,000.
+/// The largest first request, in bytes. Its cursor lists the runs of all servers, up to 20,000.
 const ATTACH_BYTES_MAX: usize = 512 << 10;
-/// The most clients that may be sending such a long one at the same time: together 128 MiB.
+/// The maximum number of clients sending such a large attach at once: 128 MiB in total.
 const LONG_ATTACHES_MAX: usize = 256;
 /// Time to deliver the last items before a session is closed.
 pub(super) const LAST_LIMIT: Duration = Duration::from_secs(2);
-/// Clients that found no place may try again after this.
+/// The retry delay for clients that were refused because the server is full.
 const FULL_MS: u32 = 1000;
-/// How many sessions may begin beyond the limit, so that the core can tell them why they must go.
+/// How many sessions may start beyond the limit, so that the core can tell them why they are
+/// refused.
 const SPARE: usize = 64;
 
-/// Lets clients in, through all doors together. Clones are the same.
+/// Admits clients across all transports. Clones share their state.
 #[derive(Clone)]
 pub(crate) struct Sessions {
     doors: Doors,
     next: Arc<AtomicU64>,
     room: Arc<Semaphore>,
-    /// Who may send a long attach.
+    /// Permits for sending a large attach.
     long: Arc<Semaphore>,
     addresses: Addresses,
-    /// Whether people without an account may come in with a program.
+    /// Whether people without an account may join with a native client.
     guests: Guests,
 }
 
-/// A client's place on this server; free again when dropped.
+/// A client's share of the server's capacity, released on drop.
 pub(super) struct Place {
-    /// Its place at its address.
+    /// Its share of its address's limit.
     pub(super) here: Here,
     _room: OwnedSemaphorePermit,
 }
 
-/// How a session ended: a number and words for the other side.
+/// How a session ended: a close code and a reason for the client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Ended {
     pub(super) code: u32,
@@ -68,7 +68,8 @@ impl Ended {
         Self { code, why: why.into() }
     }
 
-    /// The same as an item, for connections that end without words. Who leaves by himself needs none.
+    /// Encodes the reason as an item, for transports that cannot carry a close reason. A normal
+    /// close needs none.
     pub(super) fn as_item(&self) -> Option<Frame> {
         match self.code {
             DONE => None,
@@ -85,12 +86,12 @@ fn refusal(code: Code, why: &str, retry_ms: u32) -> Option<Frame> {
     encode(&item).ok().map(|bytes| Frame { bytes, cost: 0 })
 }
 
-/// What a door asks of whoever comes in.
+/// The transport's settings for a new session.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Terms {
-    /// Until when the first request must have come. Else only the core's own limit counts.
+    /// The deadline for the first request. Without one, only the core's timeout applies.
     pub(super) by: Option<Instant>,
-    /// By which door it came: who may come in there is for the core to say.
+    /// How the client connected. The core uses this to decide who may join.
     pub(super) came: Came,
 }
 
@@ -113,10 +114,10 @@ impl Sessions {
         }
     }
 
-    /// A place for a client at that address.
+    /// Reserves capacity for a client at this address.
     ///
     /// # Errors
-    /// There is none.
+    /// The server or the address is at its limit.
     pub(super) fn place(&self, address: IpAddr) -> Result<Place, Ended> {
         let full =
             |whose: &str| Ended::new(FULL, format!("too many clients{whose}; try another server"));
@@ -125,12 +126,12 @@ impl Sessions {
         Ok(Place { here, _room: room })
     }
 
-    /// Whether there is a place for one more.
+    /// Whether there is capacity for another client.
     pub(super) fn have_room(&self) -> bool {
         self.room.available_permits() > SPARE
     }
 
-    /// A program comes from there.
+    /// Describes a native client connecting from this address.
     pub(super) const fn by_program(&self, from: Option<IpAddr>) -> Came {
         Came { guests: self.guests, from }
     }
@@ -144,18 +145,18 @@ impl Sessions {
     }
 }
 
-/// A client that the replica knows of. Clones are the same.
+/// A client session that the replica knows of. Clones refer to the same session.
 #[derive(Clone)]
 pub(super) struct Session {
     id: SessionId,
-    /// What it is to be told.
+    /// Its output queue.
     pub(super) queue: Arc<Queue>,
     doors: Doors,
     long: Arc<Semaphore>,
 }
 
 impl Session {
-    /// Reads requests to the end; tells how to close the connection.
+    /// Reads requests until the stream ends, and returns how to close the connection.
     pub(super) async fn read<R: AsyncRead + Unpin>(&self, from: R, terms: Terms) -> Ended {
         let mut from = FrameReader::new(from);
         from.allow(REQUEST_BYTES_MAX);
@@ -188,7 +189,7 @@ impl Session {
                     from.allow(ATTACH_BYTES_MAX);
                     continue;
                 }
-                // In the words of the door.
+                // Pass on the transport's own message.
                 Err(FrameError::Io(error)) => return Ended::new(PROTOCOL, error.to_string()),
                 Err(error) => return Ended::new(PROTOCOL, error.to_string()),
             };
@@ -199,7 +200,7 @@ impl Session {
                 Err(error) => return Ended::new(PROTOCOL, error.to_string()),
             };
             if matches!(request, Request::Attach(_)) {
-                // Its bytes are gone, and with them the place.
+                // Its buffer is freed, so release the permit.
                 first = First::Came;
                 from.allow(REQUEST_BYTES_MAX);
             }
@@ -210,7 +211,7 @@ impl Session {
         }
     }
 
-    /// Nothing more is to be said after what is queued, and this.
+    /// Ends the output after the queued items and this last one.
     pub(super) fn finish(&self, last: Option<Frame>) {
         if let Some(last) = last {
             self.queue.push(last);
@@ -218,14 +219,15 @@ impl Session {
         self.queue.finish();
     }
 
-    /// Tells the replica that this much of what it queued has left.
+    /// Tells the replica that this much of its queued output was sent.
     pub(super) fn left(&self, cost: usize) {
         if cost > 0 {
             self.doors.tell(Event::Input(Input::Drained(self.id, cost)));
         }
     }
 
-    /// Waits until the session is to be closed whether or not everything has left. For one task.
+    /// Waits until the session must close, whether or not all output was sent. Only one task may
+    /// wait.
     pub(super) async fn is_over(&self) {
         let late = async {
             self.queue.finished().await;
@@ -244,10 +246,10 @@ impl Session {
     }
 }
 
-/// The attach of a client, which may be long.
+/// The state of a client's attach request, which may be large.
 enum First {
     Awaited,
-    /// It is a long one, on its way.
+    /// A large one is being received.
     Long(#[expect(dead_code, reason = "held until it came")] OwnedSemaphorePermit),
     Came,
 }

@@ -1,13 +1,13 @@
-//! What lies in a folder before a cluster is made there: other people's files are left alone, but
-//! parts of another cluster would be taken for the new one's.
+//! Checks a folder before a cluster is created in it. Unrelated files are left alone, but leftovers
+//! of another cluster would be mistaken for the new one's.
 
 use super::{InitError, Layout};
 
-/// Nothing in the folder is in the way of a new cluster. An interrupted call leaves nothing of
-/// this without the record.
+/// Checks that the folder has no such leftovers. An interrupted `init` never leaves these files
+/// without the record.
 ///
 /// # Errors
-/// [`InitError::Foreign`]; nothing was touched.
+/// [`InitError::Foreign`]; nothing was changed.
 pub(super) fn check(layout: &Layout) -> Result<(), InitError> {
     let files = [layout.client(), layout.token_key(), layout.servers()];
     match files.into_iter().find(|file| file.symlink_metadata().is_ok()) {

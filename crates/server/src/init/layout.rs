@@ -1,4 +1,4 @@
-//! Where the files of a cluster lie.
+//! The paths of a cluster's files.
 
 use std::path::{Path, PathBuf};
 
@@ -11,7 +11,7 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Of that folder.
+    /// The layout of this folder.
     pub fn of(dir: &Path) -> Self {
         Self { dir: dir.to_owned() }
     }
@@ -21,7 +21,7 @@ impl Layout {
         &self.dir
     }
 
-    /// What is kept off the servers.
+    /// The authority's folder, which must be kept off the servers.
     pub fn authority_dir(&self) -> PathBuf {
         self.dir.join("authority")
     }
@@ -36,7 +36,7 @@ impl Layout {
         self.authority_dir().join("authority.key")
     }
 
-    /// What was issued.
+    /// The record of issued certificates.
     pub fn record(&self) -> PathBuf {
         self.authority_dir().join("cluster.toml")
     }
@@ -46,7 +46,7 @@ impl Layout {
         self.authority_dir().join(format!("server-{name}.pem"))
     }
 
-    /// Lies there until somebody was told how to own the cluster.
+    /// A marker that exists until the owner link has been printed.
     pub(super) fn untold(&self) -> PathBuf {
         self.authority_dir().join("owner.untold")
     }
@@ -56,7 +56,7 @@ impl Layout {
         self.dir.join("token.key")
     }
 
-    /// What a client is given.
+    /// The connection details for clients.
     pub fn client(&self) -> PathBuf {
         self.dir.join("client.toml")
     }

@@ -44,26 +44,26 @@ pub use plan::Wanted;
 pub(crate) use plan::{PORT, SERVERS, Setup};
 use record::{Record, SlotRecord};
 
-/// What stands in the file that lies there until the owner's link was told.
+/// The contents of the marker that exists until the owner link has been printed.
 const UNTOLD: &str = "The link for the owner of this new cluster was not printed yet. The next `chatty-server init` \
                       or `up` prints it, and deletes this file.\n";
 
 /// Why a cluster was not made or changed.
 #[derive(Debug, thiserror::Error)]
 pub enum InitError {
-    /// The cluster is there and is not the one that was asked for.
+    /// The existing cluster differs from the requested one.
     #[error("{} holds {is}, not {asked}: {what}", dir.display())]
     Differs {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
-        /// What is there.
+        /// The existing cluster.
         is: String,
-        /// What was asked for.
+        /// The requested cluster.
         asked: String,
         /// What to do.
         what: &'static str,
     },
-    /// The servers asked for cannot be.
+    /// The requested servers or settings are invalid.
     #[error("{0}")]
     Wanted(String),
     /// The folder holds a part of another cluster.
@@ -72,29 +72,29 @@ pub enum InitError {
         file.display(), record.display()
     )]
     Foreign {
-        /// What is there.
+        /// The leftover file.
         file: PathBuf,
-        /// What is not.
+        /// The missing record.
         record: PathBuf,
     },
     /// There is no cluster in the folder.
     #[error("{}: no cluster found; create one with: chatty-server init --dir DIR", dir.display())]
     NoCluster {
-        /// Which folder.
+        /// The folder.
         dir: PathBuf,
     },
     /// The cluster has no such server.
     #[error("the cluster has no server {name}; it has {known}")]
     NoServer {
-        /// Which.
+        /// The requested name.
         name: String,
-        /// Those it has.
+        /// The cluster's server names.
         known: String,
     },
-    /// The authority's key is gone, and with it the power to issue certificates.
+    /// The authority's key is missing, so no certificates can be issued.
     #[error("{}: only the original of this file can issue certificates; restore it", file.display())]
     NoAuthority {
-        /// Which file.
+        /// The missing file.
         file: PathBuf,
     },
     /// A certificate is renewed for the public key in the old one, and that is not here.
@@ -105,19 +105,19 @@ pub enum InitError {
     NoCertificate {
         /// Where it belongs.
         file: PathBuf,
-        /// Whose it is.
+        /// The server's name.
         name: Slot,
     },
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// A file of the cluster says what cannot be.
+    /// A file of the cluster has invalid contents.
     #[error(transparent)]
     Content(#[from] ConfigError),
     /// A certificate or key cannot be made or read.
     #[error("{}: {source}", file.display())]
     Pki {
-        /// Which file.
+        /// The file.
         file: PathBuf,
         /// What is wrong.
         source: PkiError,
@@ -125,7 +125,7 @@ pub enum InitError {
     /// A server's certificate cannot be read.
     #[error("{}: {source}", file.display())]
     Certificate {
-        /// Which file.
+        /// The file.
         file: PathBuf,
         /// What is wrong.
         source: CredentialsError,
@@ -137,11 +137,11 @@ pub enum InitError {
         file.display()
     )]
     OtherSlot {
-        /// Which file.
+        /// The file.
         file: PathBuf,
-        /// Whose it is.
+        /// The name in the certificate.
         of: Slot,
-        /// Whose it should be.
+        /// The expected name.
         name: Slot,
     },
     /// The system gave no random numbers.
@@ -162,7 +162,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// What a client on another machine is told.
+    /// Returns the URL that clients on other machines connect to.
     pub fn url(&self) -> String {
         owner_link::url(&self.servers, self.authority)
     }
@@ -189,8 +189,8 @@ impl Cluster {
         main_web_address(addresses.iter().map(String::as_str)).map(str::to_owned)
     }
 
-    /// Tells a person, once, how to own a new cluster: by a link that makes whoever opens it first its owner. If this
-    /// is cut short, or nobody reads it, the next call tells it. Says nothing if the cluster's token key is not here.
+    /// Prints the owner link of a new cluster, once. If that is interrupted or fails, the next call
+    /// prints it. Prints nothing if the cluster's token key is missing.
     pub(crate) fn tell_owner_link(&self, person: &mut impl Write) {
         let untold = self.layout.untold();
         if !untold.exists() {
@@ -201,7 +201,7 @@ impl Cluster {
         let made = Ownership { url: Some(self.url()), cluster: self.id, key }.link();
         let Ok(link) = made else { return };
         if write!(person, "\n{}", owner_link::told(&link, self.web_address().as_deref())).is_ok() {
-            // If it stays, the next call tells another link, which does no harm.
+            // If the marker stays, the next call prints another link, which is harmless.
             let _ = files::remove(&untold);
         }
     }
@@ -230,7 +230,7 @@ pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Clu
             files::make_folder(&layout.authority_dir(), Readable::ByOwner)?;
             let authority = make_authority(&layout)?;
             let record = Record::new(authority.cluster(), &servers)?;
-            // Before the record: with that the cluster is not new any more.
+            // Write this before the record, which marks the cluster as existing.
             files::write(&layout.untold(), UNTOLD, Readable::ByOwner)?;
             record.save(&layout)?;
             (authority, record)
@@ -248,7 +248,7 @@ pub(crate) fn init_with(dir: &Path, wanted: &Wanted, setup: Setup) -> Result<Clu
     open(dir)
 }
 
-/// What is in a cluster's folder, for clients.
+/// Opens an existing cluster's folder, reading only what clients need.
 ///
 /// # Errors
 /// See [`InitError`].
@@ -260,9 +260,9 @@ pub fn open(dir: &Path) -> Result<Cluster, InitError> {
     Ok(Cluster { layout, servers, authority, id })
 }
 
-/// Gives a slot a new [`ServerId`] with a certificate of the next generation: the others then
-/// fence the old one for good. The slot's data folder is not touched; it must be empty before the
-/// server starts again.
+/// Gives a server a new [`ServerId`] and a certificate of the next generation. The others then
+/// permanently fence the old identity. The data folder is not touched; it must be empty before the
+/// server restarts.
 ///
 /// # Errors
 /// See [`InitError`].
@@ -275,7 +275,7 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     slot.generation += 1;
     slot.server = ServerId::new(random::bits128()?);
     let slot = slot.clone();
-    // First the record: a generation is never issued twice.
+    // Save the record first, so that a generation is never issued twice.
     record.save(&layout)?;
     let identity = identity(&record, &slot);
     pair::issue(&layout, &authority, &identity)?;
@@ -283,11 +283,12 @@ pub fn reissue(dir: &Path, name: &str) -> Result<Identity, InitError> {
     Ok(identity)
 }
 
-/// Issues new certificates for servers as they are (all, if none is named): the same identity and
-/// the same key, valid for `validity` from now. A former identity, too, if its certificate was brought back.
+/// Renews the certificates of the named servers (all if none is named) with the same identity and
+/// key, valid for `validity` from now. This includes a previous identity whose certificate was
+/// restored.
 ///
 /// # Errors
-/// See [`InitError`]. With an unknown name nothing is issued.
+/// See [`InitError`]. If a name is unknown, nothing is issued.
 pub fn renew(dir: &Path, names: &[String], validity: Duration) -> Result<Vec<Identity>, InitError> {
     let layout = Layout::of(dir);
     let record = load_record(dir)?;
@@ -387,7 +388,7 @@ fn make_server(
         note.or_else(|| is_replaced.then(|| pair::new_key_note(&server, &slot.name)))
     };
     if let Some(note) = note {
-        // Printed here because `up` makes clusters by this, too.
+        // Printed here because `up` also creates clusters through this function.
         tell(note);
     }
     pair::save_copy(layout, &slot.name)
@@ -414,7 +415,7 @@ fn write_client(layout: &Layout, authority: &Authority, record: &Record) -> Resu
     Ok(files::write(&layout.client(), &client.to_toml(), Readable::ByAll)?)
 }
 
-/// The first certificate of a slot.
+/// The generation of a server's first certificate.
 const FIRST: Generation = 0;
 
 impl SlotRecord {

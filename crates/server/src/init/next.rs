@@ -1,4 +1,4 @@
-//! What to type after `init`.
+//! The instructions printed after `init`.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -31,7 +31,7 @@ pub fn next(cluster: &Cluster, program: &Path) -> String {
     text
 }
 
-/// A path as a shell takes it.
+/// Quotes a path for the shell.
 pub(crate) fn quoted(path: &Path) -> String {
     let path = path.display().to_string();
     let is_plain = |c: char| c.is_alphanumeric() || "/._-+:@%,".contains(c);
@@ -50,7 +50,7 @@ mod tests {
     use crate::init::{Wanted, init};
 
     #[test]
-    fn servers_on_this_machine_are_started_here_and_others_on_theirs() {
+    fn steps_differ_for_local_and_remote_servers() {
         let dir = TempDir::new().unwrap();
         let here = init(&dir.path().join("my cluster"), &Wanted::default()).unwrap();
         let told = next(&here, Path::new("target/release/chatty-server"));

@@ -1,9 +1,9 @@
-//! Which certificate and key a server has: the newest that the authority issued for it, unless its data belongs to the
-//! pair that is there.
+//! Decides which certificate and key a server gets: the newest issued for it, unless its data
+//! belongs to the pair that it has.
 //!
-//! A server opens only its own data. So somebody who typed `reissue` by mistake puts the former pair back, and from
-//! then on that pair is the right one. Without such data it is the newest: if a server started empty under an identity
-//! that it had before, the others would count on what its old disk held.
+//! A server opens only its own data. So an operator who ran `reissue` by mistake restores the
+//! previous pair, which is then the right one. Without such data the newest is right: if a server
+//! started empty under an earlier identity, the others would rely on what its old disk held.
 
 use std::io;
 use std::path::PathBuf;
@@ -25,8 +25,8 @@ use crate::files::{self, Readable};
 /// A certificate with less time left is renewed.
 const RENEW_BELOW: Duration = Duration::from_hours(30 * 24);
 
-/// Gives a server a certificate and a key, if it lacks good ones. Returns a note for somebody who brought a former pair
-/// back that the newest has replaced.
+/// Gives a server a certificate and a key if it lacks valid ones. Returns a note if a restored
+/// previous pair was replaced by the newest.
 pub(super) fn mend(
     layout: &Layout,
     authority: &Authority,
@@ -122,7 +122,7 @@ pub(super) fn restore_copy(layout: &Layout, name: &Slot) -> Result<bool, InitErr
     Ok(true)
 }
 
-/// Whether the data here is of that identity, which the slot has or had.
+/// Whether the local data belongs to this current or previous identity of the server.
 fn is_of_data(server: &ServerLayout, held: &Identity, newest: &Identity) -> bool {
     let data = config::load(&server.config()).map_or_else(|_| server.data(), |config| config.data);
     is_same_slot(held, newest) && data_dir::has_data_of(&data, held)
@@ -132,10 +132,10 @@ fn is_same_slot(one: &Identity, other: &Identity) -> bool {
     one.cluster == other.cluster && one.slot == other.slot
 }
 
-/// Whether the key there belongs to the certificate. After a call that was cut short it may not.
+/// Whether the key matches the certificate. After an interrupted call it may not.
 fn has_key(server: &ServerLayout, cert: &str) -> bool {
     let key = match files::read(&server.key()) {
-        // The service keeps it to itself. A user who may not read it cannot say that it is wrong.
+        // Only the service may read the key, so this user cannot tell that it is wrong.
         Err(error) if error.source.kind() == io::ErrorKind::PermissionDenied => return true,
         key => key.ok().and_then(|key| PrivateKeyDer::from_pem_slice(key.as_bytes()).ok()),
     };
@@ -160,9 +160,10 @@ pub(super) fn renew(
     Ok(files::write(&file, &new, Readable::ByAll)?)
 }
 
-/// Issues a new pair. Gives the file to which the certificate of another identity was put aside, if one was there.
+/// Issues a new pair. If the server had another identity, returns the path at which its certificate
+/// is kept.
 ///
-/// Key first: a certificate without its key is noticed and issued again.
+/// The key is written first, because a certificate without its key is detected and issued again.
 pub(super) fn issue(
     layout: &Layout,
     authority: &Authority,
@@ -179,19 +180,20 @@ pub(super) fn issue(
     Ok(aside)
 }
 
-/// Keeps the certificate and the key of the identity that a server had. Should its data not be gone after all, only
+/// Keeps the certificate and key of a server's previous identity. If its data turns up again, only
 /// these open it.
 fn put_aside(server: &ServerLayout, new: &Identity) -> Result<Option<PathBuf>, InitError> {
     let Ok(cert) = files::read(&server.cert()) else { return Ok(None) };
     let Ok((former, _)) = identity_of(&cert) else { return Ok(None) };
     let Ok(key) = files::read(&server.key()) else { return Ok(None) };
-    // What was copied here from another server has its place there.
+    // A pair that was copied from another server still exists there.
     if former.server == new.server || !is_same_slot(&former, new) {
         return Ok(None);
     }
     let (aside, aside_key) = server.aside(former.generation);
     if !aside.exists() {
-        // After a call that was cut short the key here may be the new one: then the former one is there already.
+        // After an interrupted call, this key may be the new one. The previous key is then already
+        // saved.
         if has_key(server, &cert) || !aside_key.exists() {
             files::write(&aside_key, &key, Readable::ByOwner)?;
         }
@@ -228,7 +230,7 @@ mod tests {
         identity_of(&read(server)[0]).unwrap().0
     }
 
-    /// As after a first start.
+    /// Creates a data folder as a first start would.
     fn write_data(server: &ServerLayout) {
         drop(DataDir::open(&server.data(), &identity(server)).unwrap());
         fs::create_dir(server.data().join("db")).unwrap();
@@ -240,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_keeps_the_former_pair_that_was_brought_back_for_its_data() {
+    fn restored_pair_is_kept_if_it_matches_the_data() {
         let (dir, s2) = made();
         let first = read(&s2);
         write_data(&s2);
@@ -257,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn a_former_certificate_that_was_brought_back_without_its_key_gets_a_new_one() {
+    fn restored_certificate_without_its_key_gets_a_new_key() {
         let (dir, s2) = made();
         let first = identity(&s2);
         write_data(&s2);
@@ -276,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_init_renews_a_certificate_that_ends_soon_and_leaves_the_key() {
+    fn second_init_renews_an_expiring_certificate_with_the_same_key() {
         let (dir, s2) = made();
         let [_, key] = read(&s2);
         renew(dir.path(), &["s2".to_owned()], Duration::from_hours(24)).unwrap();
@@ -289,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_only_another_user_may_read_is_left_to_him() {
+    fn unreadable_key_is_left_alone() {
         if !nix::unistd::Uid::effective().is_root() {
             return; // nobody else can be somebody else
         }
@@ -304,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn without_its_data_a_former_pair_gives_way_to_the_newest_and_is_kept() {
+    fn restored_pair_without_data_is_replaced_and_saved() {
         let (dir, s2) = made();
         let first = read(&s2);
         let newest = reissue(dir.path(), "s2").unwrap();

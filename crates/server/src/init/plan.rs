@@ -1,4 +1,4 @@
-//! Which servers a caller asks for, and whether a cluster that is there has them.
+//! The servers that a caller requests, and whether an existing cluster matches them.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -9,15 +9,15 @@ use chatty_core::session::ServerAddr;
 use super::{InitError, Layout};
 use crate::config::{self, RawServer};
 
-/// How many servers, when nothing is said.
+/// The default number of servers.
 pub(crate) const SERVERS: u16 = 3;
-/// The port of the first server on this machine, when nothing is said.
+/// The default port of the first local server.
 pub(crate) const PORT: u16 = 7400;
 
-/// What was asked for; what is left out fits any cluster that is there.
+/// The requested cluster. Omitted values match any existing cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
-    /// How many servers on this machine, on ports that follow each other.
+    /// The number of local servers, on consecutive ports.
     pub count: Option<u16>,
     /// The first of these ports.
     pub base_port: Option<u16>,
@@ -50,7 +50,7 @@ impl Wanted {
         config::servers(&raw).map_err(|wrong| InitError::Wanted(wrong.what))
     }
 
-    /// Whether a cluster that is there has what was asked for.
+    /// Checks that an existing cluster matches the request.
     pub(super) fn check_against(&self, dir: &Path, held: &[ServerAddr]) -> Result<(), InitError> {
         let differs = |asked: String| {
             Err(InitError::Differs {
@@ -138,8 +138,8 @@ fn describe(servers: &[ServerAddr]) -> String {
     }
 }
 
-/// Where a server listens that others find at `addr`: at that address. If it is a name, on all addresses, since it may
-/// stand for some of IPv4 and of IPv6.
+/// Returns the listen address for a server at `addr`. For a host name that is the dual-stack
+/// wildcard, since the name may resolve to both IPv4 and IPv6.
 pub(super) fn listen(addr: &str) -> SocketAddr {
     addr.parse().unwrap_or_else(|_| {
         let port = addr.rsplit_once(':').and_then(|(_, port)| port.parse().ok());

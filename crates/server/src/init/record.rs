@@ -1,5 +1,5 @@
-//! The files in which a cluster is written down: `cluster.toml` for the authority, `client.toml`
-//! for clients.
+//! The files that describe a cluster: `cluster.toml` for the authority, and `client.toml` for
+//! clients.
 
 use chatty_core::id::{ClusterId, Generation, ServerId, Slot};
 use chatty_core::session::ServerAddr;
@@ -20,7 +20,7 @@ pub(super) struct Record {
     pub(super) slots: Vec<SlotRecord>,
 }
 
-/// The newest certificate of a slot.
+/// The newest certificate issued for a server name.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SlotRecord {
@@ -48,7 +48,7 @@ impl Record {
     pub(super) fn save(&self, layout: &Layout) -> Result<(), FileError> {
         let head =
             "# The certificates issued by this cluster's authority. Written by chatty-server.\n\n";
-        // Text, numbers and a list of tables: TOML has a form for each.
+        // This cannot fail, because TOML can represent all of these types.
         let text = toml::to_string(self).unwrap_or_default();
         files::write(&layout.record(), &format!("{head}{text}"), Readable::ByOwner)
     }
@@ -70,7 +70,7 @@ impl Record {
     }
 }
 
-/// What a client is told of a cluster.
+/// The contents of `client.toml`.
 pub(super) struct Client {
     pub(super) cluster: ClusterId,
     pub(super) authority: Fingerprint,

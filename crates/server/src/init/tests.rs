@@ -30,7 +30,7 @@ fn contents(dir: &Path) -> BTreeMap<PathBuf, String> {
 }
 
 #[test]
-fn a_cluster_that_one_may_not_see_is_not_taken_for_none() {
+fn unreadable_cluster_is_not_treated_as_missing() {
     if !nix::unistd::Uid::effective().is_root() {
         return; // nobody else can be somebody else
     }
@@ -61,9 +61,9 @@ fn a_second_call_changes_nothing() {
 }
 
 #[test]
-fn the_link_for_the_owner_is_told_once_and_not_lost_with_a_call_that_was_cut_short() {
+fn owner_link_is_printed_once_and_survives_an_interrupted_call() {
     let dir = TempDir::new().unwrap();
-    // A folder where a file is to be written ends the call as a full disk does.
+    // A folder in place of a file makes the call fail, as a full disk would.
     let in_the_way = dir.path().join("client.toml.new");
     fs::create_dir(&in_the_way).unwrap();
     init(dir.path(), &three()).unwrap_err();
@@ -71,7 +71,7 @@ fn the_link_for_the_owner_is_told_once_and_not_lost_with_a_call_that_was_cut_sho
 
     let cluster = init(dir.path(), &three()).unwrap();
 
-    // As into a pipe that nobody reads any more.
+    // Like a closed pipe.
     cluster.tell_owner_link(&mut std::io::Cursor::new([0_u8; 0]));
     let mut told = Vec::new();
     cluster.tell_owner_link(&mut told);
@@ -82,7 +82,7 @@ fn the_link_for_the_owner_is_told_once_and_not_lost_with_a_call_that_was_cut_sho
 }
 
 #[test]
-fn what_is_missing_comes_back_with_the_same_identity() {
+fn missing_files_are_recreated_with_the_same_identity() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let before = contents(dir.path());
@@ -99,7 +99,7 @@ fn what_is_missing_comes_back_with_the_same_identity() {
 }
 
 #[test]
-fn secrets_are_for_their_owner_alone() {
+fn secrets_are_readable_only_by_their_owner() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let layout = Layout::of(dir.path());
@@ -132,7 +132,7 @@ fn another_cluster_in_the_same_folder_is_refused_with_the_reason() {
 }
 
 #[test]
-fn servers_that_cannot_be_are_refused_before_anything_is_made() {
+fn invalid_servers_are_refused_before_anything_is_created() {
     let dir = TempDir::new().unwrap();
     let inside = dir.path().join("new");
     let wanted = [
@@ -162,7 +162,7 @@ fn a_named_server_listens_at_its_address_or_on_all_of_them() {
 }
 
 #[test]
-fn a_reissue_is_the_next_generation_of_the_same_slot() {
+fn reissue_increments_the_generation() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let first = reissue(dir.path(), "s2").unwrap();
@@ -181,7 +181,7 @@ fn a_reissue_is_the_next_generation_of_the_same_slot() {
 }
 
 #[test]
-fn a_reissue_in_the_place_of_a_renewal_can_be_taken_back() {
+fn mistaken_reissue_can_be_undone() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
@@ -197,20 +197,20 @@ fn a_reissue_in_the_place_of_a_renewal_can_be_taken_back() {
 }
 
 #[test]
-fn a_key_that_was_put_aside_is_never_written_over() {
+fn saved_previous_key_is_never_overwritten() {
     let dir = TempDir::new().unwrap();
     init(dir.path(), &three()).unwrap();
     let s2 = Layout::of(dir.path()).server(&Slot::new("s2").unwrap());
     let first = fs::read_to_string(s2.key()).unwrap();
     reissue(dir.path(), "s2").unwrap();
-    // Somebody brings back the certificate, and forgets the key.
+    // The operator restores the certificate but forgets the key.
     fs::rename(s2.dir.join("server.0.pem"), s2.cert()).unwrap();
     reissue(dir.path(), "s2").unwrap();
     assert_eq!(fs::read_to_string(s2.dir.join("server.0.key")).unwrap(), first);
 }
 
 #[test]
-fn parts_of_another_cluster_are_told_before_anything_is_made() {
+fn leftovers_of_another_cluster_are_reported_before_anything_is_created() {
     for part in ["client.toml", "token.key", "servers/s1/server.toml"] {
         let dir = TempDir::new().unwrap();
         let file = dir.path().join(part);

@@ -1,7 +1,8 @@
-//! What the servers of a cluster must have configured alike. They compare it in their hellos.
+//! Compares the settings that all servers must share. Servers exchange them in their hellos.
 //!
-//! With other voters, what one server calls *replicated* is not so for the other: they do not link.
-//! Another retention does less harm, since a room's floor is an event that all agree on.
+//! Servers with different voters would disagree about what is *replicated*, so they do not link.
+//! Different retention does less harm, since a room's retention cutoff is an event that all agree
+//! on.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,7 +11,7 @@ use chatty_core::event::Retention;
 use chatty_core::id::Slot;
 use chatty_core::wire::frame::Common;
 
-/// Why two servers must not link; the same words on both sides.
+/// Returns why two servers must not link, worded identically on both sides.
 pub(super) fn voters_differ(me: (&Slot, &Common), other: (&Slot, &Common)) -> Option<String> {
     if me.1.voters == other.1.voters {
         return None;
@@ -31,27 +32,27 @@ pub(super) fn voters_differ(me: (&Slot, &Common), other: (&Slot, &Common)) -> Op
     ))
 }
 
-/// What is told of each server's configuration: once, and not with every dial.
+/// The mismatch last logged for each server, so that it is not repeated on every dial.
 #[derive(Default)]
 pub(crate) struct Differs(Mutex<BTreeMap<Slot, String>>);
 
 impl Differs {
-    /// Whether this is news.
+    /// Whether this differs from what was last logged.
     fn is_news(&self, slot: &Slot, what: &str) -> bool {
         let mut told = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // One line a server of the configuration: no other is greeted.
+        // This is bounded, because only configured servers are greeted.
         told.insert(slot.clone(), what.to_owned()).is_none_or(|before| before != what)
     }
 
     pub(super) fn error(&self, slot: &Slot, why: &str) {
-        // As this side says it, or the other one did.
+        // The reason may come from either side.
         let why = why.trim_start_matches(crate::close::BY_THE_OTHER_SIDE);
         if self.is_news(slot, why) {
             tracing::error!("not linked with {slot}: {why}");
         }
     }
 
-    /// They link, whatever is found here.
+    /// Warns about a different retention. The servers link regardless.
     pub(super) fn compare_retention(&self, slot: &Slot, here: Retention, there: Retention) {
         if here == there {
             self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(slot);
@@ -86,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn other_voters_are_told_in_the_same_words_on_both_sides() {
+    fn voter_mismatch_is_worded_identically_on_both_sides() {
         let (s1, s2) = (slot(1), slot(2));
         let (few, all) = (common(&[1, 2]), common(&[3, 2, 1]));
         assert_eq!(voters_differ((&s1, &all), (&s2, &common(&[1, 2, 3]))), None);
@@ -96,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_told_once_until_it_is_mended() {
+    fn mismatch_is_logged_once_until_it_is_fixed() {
         let differs = Differs::default();
         assert!(differs.is_news(&slot(1), "this"));
         assert!(!differs.is_news(&slot(1), "this"));

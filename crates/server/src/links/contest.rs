@@ -1,8 +1,8 @@
-//! Two runs of one disk: a server that was restarted, or a copy of its data folder.
+//! Distinguishes a restarted server from a running copy of its data folder.
 //!
-//! Both look the same at first: a connection says hello for a disk that is linked, by another run
-//! of it. A restarted server's old run is dead, and that of a copied folder is not. So the old run
-//! is asked: only its answer to a ping that left after the newcomer's hello refuses the newcomer.
+//! Both look the same at first: a new run says hello with a server ID that is already linked. After
+//! a restart the old run is dead; with a copy it is alive. So the old run is pinged, and the
+//! newcomer is refused only if the old run answers a ping sent after the newcomer's hello.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,30 +14,31 @@ use chatty_core::time::Time;
 use super::Links;
 use crate::inbox::Ready;
 
-/// An old run that is silent for this long, and for this many round trips, is over. Mostly the replica's own probe
-/// finds that out earlier, but frames of the dead run that were still on their way can delay the probe.
+/// An old run that is silent for this long, and for this many round trips, is considered dead. The
+/// replica's own probe usually notices sooner, but frames still in flight from the dead run can
+/// delay it.
 const ANSWER_LIMIT: Duration = Duration::from_secs(1);
 const ROUND_TRIPS: u32 = 4;
-/// The same while its round trip is not known: it was linked just now.
+/// The limit while the round trip time is unknown because the link is new.
 const UNKNOWN_LIMIT: Duration = Duration::from_secs(4);
 
-/// Newcomers that wait for the old run of their disk to answer or to end: one a slot.
+/// New connections that wait for the old run to answer or time out, at most one per server name.
 #[derive(Default)]
 pub(crate) struct Contests(BTreeMap<Slot, Contest>);
 
 struct Contest {
     old: Origin,
-    /// Pings that left before this prove nothing.
+    /// Pings sent before this time prove nothing.
     asked: Time,
     until: Instant,
     newcomer: Ready,
 }
 
 impl Contests {
-    /// A newcomer waits for the old run, to which a round trip takes so long (zero if unknown).
+    /// Makes a newcomer wait for the old run, given its round trip time (zero if unknown).
     ///
     /// # Errors
-    /// Gives it back: another one waits already.
+    /// Returns the newcomer if another one is already waiting.
     pub(crate) fn begin(
         &mut self,
         now: Time,
@@ -53,21 +54,21 @@ impl Contests {
         Ok(())
     }
 
-    /// A run answered a ping that left at `sent`; the newcomer that is refused by that.
+    /// Handles the answer to a ping sent at `sent`. Returns the newcomer that must now be refused.
     pub(crate) fn answered(&mut self, by: &Peer, sent: Time) -> Option<Ready> {
         let contest = self.0.get(&by.slot)?;
         let lives = contest.old == by.origin && contest.asked <= sent;
         if lives { self.0.remove(&by.slot).map(|contest| contest.newcomer) } else { None }
     }
 
-    /// A newcomer whose old run is not linked any more, or did not answer.
+    /// Returns a newcomer whose old run is no longer linked or did not answer.
     pub(crate) fn won(&mut self, links: &Links) -> Option<Ready> {
         let over = self.0.iter().find(|(slot, contest)| contest.is_over(slot, links));
         let slot = over.map(|(slot, _)| slot.clone())?;
         self.0.remove(&slot).map(|contest| contest.newcomer)
     }
 
-    /// When [`Self::won`] has something to say.
+    /// When [`Self::take_accepted`] will next return a newcomer.
     pub(crate) fn next_deadline(&self, links: &Links) -> Option<Instant> {
         let due = |(slot, contest): (&Slot, &Contest)| {
             if contest.is_over(slot, links) { Instant::now() } else { contest.until }
@@ -82,7 +83,7 @@ impl Contest {
     }
 }
 
-/// How long an old run has to answer, to which a round trip takes so long.
+/// How long an old run with this round trip time has to answer.
 fn answer_limit(round_trip: Duration) -> Duration {
     match round_trip {
         Duration::ZERO => UNKNOWN_LIMIT,
@@ -90,7 +91,7 @@ fn answer_limit(round_trip: Duration) -> Duration {
     }
 }
 
-/// What both sides are told of two live runs of one disk.
+/// The error that both sides log about two live runs with one server ID.
 pub(crate) fn duplicate(linked: &Peer, newcomer: &Peer) -> String {
     format!(
         "DUPLICATE: the disk {} of {} is in use twice: run {} is linked and responding, so the later run {} is \
@@ -105,7 +106,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_far_run_has_the_time_of_its_way_before_it_is_over() {
+    fn answer_limit_grows_with_the_round_trip() {
         let limit = |ms| answer_limit(Duration::from_millis(ms)).as_millis();
         assert_eq!([0, 1, 250, 251, 700].map(limit), [4000, 1000, 1000, 1004, 2800]);
     }

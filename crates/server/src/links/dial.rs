@@ -1,5 +1,5 @@
-//! Dialling the other servers, for ever: a task for each, which rests while its server is linked
-//! and our certificate is the one it saw.
+//! Dials the other servers, with one task for each. A task is idle while its server is linked and
+//! has seen our current certificate.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -16,11 +16,11 @@ use tokio::task::JoinSet;
 use super::{Greeter, Linked};
 use crate::close;
 
-/// Between dials: doubling from this…
+/// The initial delay between dials. It doubles after each failure.
 const BACKOFF_MIN: Duration = Duration::from_millis(200);
-/// … to this, less a random half, so that servers that lost each other do not meet in step.
+/// The maximum delay. Up to half is subtracted at random, so that servers do not retry in lockstep.
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
-/// A link that lived this long was a good one.
+/// A link that lasts this long resets the backoff.
 const GOOD: Duration = Duration::from_secs(10);
 /// A handshake may take this long.
 const LIMIT: Duration = Duration::from_secs(4);
@@ -33,7 +33,7 @@ const ADDRESSES_MAX: usize = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Why {
     NotLinked,
-    /// It is linked, and shall see our new certificate.
+    /// It is linked, but must see our new certificate.
     NewCertificate,
 }
 
@@ -44,8 +44,7 @@ enum Next {
     Stop,
 }
 
-/// Dials the other servers. Gives the bell of each, which is rung when it shall be dialled although it
-/// is linked.
+/// Starts the diallers. Returns a signal for each that makes it redial although it is linked.
 pub(crate) fn dial_all(
     endpoint: &Endpoint,
     greeter: &Greeter,
@@ -148,7 +147,7 @@ impl Dialler {
         *self.linked.borrow() != Linked::No
     }
 
-    /// A reason is told once, not with every dial.
+    /// Logs a reason once rather than on every dial.
     fn tell(&self, told: &mut String, why: String) {
         if *told != why && !self.is_linked() {
             tracing::info!(peer = %self.to.name, addr = self.to.addr, "not linked: {why}");
@@ -221,8 +220,8 @@ async fn resolve(
     if found.is_empty() { Err(format!("{addr} has no address")) } else { Ok(found) }
 }
 
-/// First the one that answered last, then those that our listening socket reaches: the other side knows
-/// us by its address.
+/// Sorts the address that answered last to the front, then those that our listening socket can
+/// reach, because the peer recognizes us by that socket's address.
 fn in_order(
     mut found: Vec<SocketAddr>,
     known: Option<SocketAddr>,
@@ -232,7 +231,7 @@ fn in_order(
     let is_known = |address: &SocketAddr| known == Some(canonical(*address));
     let is_near = |a: &SocketAddr| local.is_none_or(|local| reaches(local.ip(), a.ip()));
     found.sort_by_key(|address| (!is_known(address), !is_near(address)));
-    // A name may stand in `/etc/hosts` more than once.
+    // A name may appear in `/etc/hosts` more than once.
     let mut seen = Vec::new();
     found.retain(|address| {
         let new = !seen.contains(address);
@@ -248,14 +247,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_dialled_where_it_answered_last_then_where_our_socket_reaches() {
+    fn last_working_address_is_dialled_first() {
         let at = |text: &str| text.parse::<SocketAddr>().unwrap();
         let (v4, v6, other) = (at("127.0.0.1:7"), at("[::1]:7"), at("10.0.0.1:7"));
         let found = vec![v6, v4, other, v4];
         let local = Some(at("0.0.0.0:1"));
         assert_eq!(in_order(found.clone(), None, local), [v4, other, v6]);
         assert_eq!(in_order(found.clone(), None, Some(at("[::]:1"))), [v6, v4, other]);
-        // As a socket of both families tells it.
+        // As a dual-stack socket reports it.
         let known = Some(at("[::ffff:10.0.0.1]:7"));
         assert_eq!(in_order(found, known, local), [other, v4, v6]);
     }

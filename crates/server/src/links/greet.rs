@@ -1,11 +1,11 @@
-//! The first words on a connection between servers: each side opens its four streams and says
-//! [`Hello`] on the control stream; then the connection may become a link.
+//! The link handshake: each side opens its four streams and sends [`Hello`] on the control stream.
+//! The connection may then become a link.
 //!
-//! Two servers that start together dial each other at the same moment. The one with the smaller
-//! [`ServerId`] lets one connection after the other through its [`Gate`]: the first that becomes
-//! the link closes the others before a word was said on them. One that comes when there is a link is
-//! heard first, and answered only if it is to replace that link. The other side holds nothing back, or
-//! the two would wait for each other.
+//! Two servers that start together dial each other at the same time. The one with the smaller
+//! [`ServerId`] passes connections through its [`Gate`] one at a time, and the first to become the
+//! link closes the others before anything is sent on them. If a link already exists, it reads the
+//! new connection's hello first and replies only if that connection will replace the link. The
+//! other side never waits, which would deadlock.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ use crate::wall::unix_ms;
 /// The longest time from the handshake to the other side's hello.
 const LIMIT: Duration = Duration::from_secs(5);
 
-/// Where connections to one server wait for each other.
+/// Serializes the handshakes with one server.
 #[derive(Clone)]
 pub(crate) struct Gate {
     pub(super) linked: watch::Receiver<Linked>,
@@ -49,10 +49,10 @@ pub(crate) struct Greeter {
     pub(crate) me: Arc<Identity>,
     pub(crate) origin: Origin,
     pub(crate) addr: Arc<str>,
-    /// Of this server's disk, as it is known now.
+    /// The current health of this server's disk.
     pub(crate) standing: watch::Receiver<Standing>,
     pub(crate) common: Arc<Common>,
-    /// What is told of the configuration of each server, as long as it is so.
+    /// The configuration mismatches that were already logged.
     pub(crate) differs: Arc<Differs>,
     pub(crate) members: Arc<Members>,
     pub(crate) gates: Arc<BTreeMap<Slot, Gate>>,
@@ -93,7 +93,7 @@ impl Greeter {
             return Ok(());
         };
         let before = *gate.linked.borrow_and_update();
-        // Each turn is bounded by the limit of a greeting.
+        // The handshake timeout bounds each wait.
         let _turn = gate.turn.lock().await;
         let now = *gate.linked.borrow_and_update();
         if now != before && now != Linked::No {
@@ -102,7 +102,7 @@ impl Greeter {
         }
         let ready = self.greet(connection.clone(), other, dialled_by, now).await?;
         self.doors.tell(Event::LinkReady(Box::new(ready)));
-        // The next one sees what became of this one.
+        // Hold the gate until the outcome is known, so that the next connection sees it.
         tokio::select! {
             _ = gate.linked.wait_for(|linked| *linked != now && *linked != Linked::No) => {}
             _ = connection.closed() => {}
@@ -139,7 +139,7 @@ impl Greeter {
                     GreetError::Duplicate => DUPLICATE,
                     _ => PROTOCOL,
                 };
-                // The other side may have been quicker to see it.
+                // The other side may have detected the mismatch first.
                 let lost = connection.close_reason().map(|error| Lost::of(&error));
                 if let Some(Lost { code: Some(CONFIGURED), why }) = lost {
                     self.differs.error(&other.slot, &why);
@@ -150,7 +150,7 @@ impl Greeter {
         }
     }
 
-    /// Whether the other server's configuration fits: an older version does not tell.
+    /// Checks that the peer's configuration is compatible. Older versions do not send it.
     fn compare(&self, other: &Identity, hello: &Hello) -> Result<(), GreetError> {
         let Some(theirs) = &hello.common else { return Ok(()) };
         if let Some(why) = voters_differ((&self.me.slot, &self.common), (&other.slot, theirs)) {

@@ -1,12 +1,14 @@
-//! The links to the other servers: one to each, whoever dialled.
+//! The links to the other servers: one to each, whichever side dialled.
 //!
-//! Both sides dial, for ever. Of two connections made at the same moment the side with the smaller
-//! [`ServerId`] takes one, and says hello on the other only if that one fails (`greet`): so none is
-//! made only to be dropped. Should both be ready all the same, both sides keep the one that the
-//! smaller dialled. Another connection of the run that is linked replaces the link at once, since
-//! whoever dials has no link (it lost the connection before this side noticed) or a new certificate.
-//! So does a newer disk of the slot; an older one is refused before it touches anything. Another run
-//! of the same disk waits until the old one is known to be dead ([`contest`]).
+//! Both sides keep dialling. Of two simultaneous connections, the side with the smaller
+//! [`ServerId`] picks one, and says hello on the other only if that one fails (`handshake`), so no
+//! link is established just to be dropped. If both become ready anyway, both sides keep the one
+//! that the smaller server dialled.
+//!
+//! A new connection from the linked run replaces the link immediately, since the dialler either has
+//! no link (it noticed the loss first) or has a new certificate. So does a newer identity with the
+//! same name; an older one is refused before it changes anything. Another run with the same server
+//! ID waits until the old run is known to be dead ([`duplicate_run`]).
 
 mod common;
 mod contest;
@@ -46,7 +48,7 @@ pub(crate) enum Linked {
     No,
 }
 
-/// How a link was made.
+/// How a link was established.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Made {
     id: LinkId,
@@ -80,29 +82,29 @@ struct Link {
     queues: [Arc<Queue>; 4],
 }
 
-/// What becomes of a new connection.
+/// The outcome for a new connection.
 pub(crate) enum Admission {
-    /// It is this link now, instead of that one.
+    /// It becomes this link, replacing the old one if there was one.
     Link(LinkId, Peer, Option<LinkId>),
-    /// The link that is there stays.
+    /// The existing link stays.
     Refused,
 }
 
 impl Links {
-    /// None yet.
+    /// Creates an empty set of links.
     pub(crate) fn new(me: ServerId, members: &Members) -> Self {
         let others = members.others().map(|server| server.name.clone());
         let linked = others.map(|slot| (slot, watch::Sender::new(Linked::No)));
         Self { me, last: 0, live: BTreeMap::new(), linked: linked.collect() }
     }
 
-    /// Where connections to each of the other servers wait until it is linked.
+    /// Returns the handshake gate of each other server.
     pub(crate) fn gates(&self) -> BTreeMap<Slot, Gate> {
         let gate = |linked: &watch::Sender<Linked>| Gate::new(linked.subscribe());
         self.linked.iter().map(|(slot, linked)| (slot.clone(), gate(linked))).collect()
     }
 
-    /// The link to another run of the same disk.
+    /// Returns the link to a different run with the same server ID.
     pub(crate) fn rival(&self, peer: &Peer) -> Option<(LinkId, &Peer)> {
         let rival = |link: &Link| {
             link.peer.slot == peer.slot
@@ -112,19 +114,19 @@ impl Links {
         self.live.iter().find(|(_, link)| rival(link)).map(|(id, link)| (*id, &link.peer))
     }
 
-    /// All of them.
+    /// Returns the IDs of all links.
     pub(crate) fn ids(&self) -> Vec<LinkId> {
         self.live.keys().copied().collect()
     }
 
-    /// The run of a slot that is linked.
+    /// Returns the linked run of a server.
     pub(crate) fn run(&self, slot: &Slot) -> Option<Origin> {
         self.live.values().find(|link| link.peer.slot == *slot).map(|link| link.peer.origin)
     }
 
     /// Takes a connection as the link to its server, or closes it.
     pub(crate) fn admit(&mut self, ready: Ready, doors: &Doors) -> Admission {
-        // The other side chose another one while this waited for its turn: that one is greeted next.
+        // The other side chose another connection while this one waited. That one is handled next.
         if ready.connection.close_reason().is_some() {
             return Admission::Refused;
         }
@@ -194,7 +196,7 @@ impl Links {
     }
 }
 
-/// Whether a server may link with this one by its certificate; the core looks at generations.
+/// Checks by its certificate whether a server may link with this one. The core checks generations.
 fn may_link(members: &Members, me: &Identity, other: &Identity) -> Result<(), String> {
     if other.server == me.server || other.slot == me.slot {
         return Err(format!("{} is this server itself, or an older disk of it", other.slot));
@@ -212,7 +214,7 @@ mod tests {
     use chatty_core::session::ServerAddr;
 
     #[test]
-    fn of_two_connections_dialled_at_once_that_of_the_smaller_server_stays() {
+    fn simultaneous_dials_keep_the_smaller_servers_connection() {
         let (small, large, run) = (ServerId::new(1), ServerId::new(2), Origin::new(7));
         let link = |dialled_by| Made { id: LinkId(1), run, dialled_by, since: Instant::now() };
         assert!(link(small).stays(run, large, small));
@@ -222,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn only_other_servers_of_the_configuration_may_link() {
+    fn only_other_configured_servers_may_link() {
         let slot = |name: &str| Slot::new(name).unwrap();
         let identity = |name: &str, server| Identity {
             cluster: ClusterId::new(1),

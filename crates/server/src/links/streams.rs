@@ -1,5 +1,5 @@
-//! A link's streams at work: a task for each of our four, which writes what is queued, and one for
-//! each of theirs, which reads as long as the replica keeps up.
+//! The tasks of a link: one per outgoing stream, which writes its queue, and one per incoming
+//! stream, which reads as fast as the replica keeps up.
 
 use std::sync::Arc;
 
@@ -15,8 +15,8 @@ use crate::close::{self, Lost, PROTOCOL};
 use crate::inbox::{Doors, Event, Streams};
 use crate::queue::Queue;
 
-/// Starts the tasks; they end with the connection. Then, after everything that came, the loss of
-/// the link is told.
+/// Starts the tasks, which end with the connection. The loss of the link is reported after all its
+/// input.
 pub(super) fn start(
     id: LinkId,
     connection: &Connection,

@@ -1,7 +1,6 @@
-//! Draining: the clients go, all that is here reaches every linked server's disk and a majority of the
-//! voters', then the server stops.
-//! The operator's connection must stay open. If it ends earlier, the drain is given up, and the server takes clients
-//! again.
+//! Draining: clients move away, all local data reaches the disk of every linked server and of a
+//! majority of voters, and then the server stops. If the operator's connection closes first, the
+//! drain is cancelled and the server accepts clients again.
 
 use std::time::{Duration, Instant};
 
@@ -11,10 +10,10 @@ use super::{Link, ask};
 use crate::control::{Otherwise, Reply};
 use crate::inbox::{Ask, Doors, Event};
 
-/// How often it is looked at.
+/// How often the progress is checked.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// Gives the drain up when dropped, unless it came to its end.
+/// Cancels the drain on drop, unless it has finished.
 struct Draining<'a>(Option<&'a Doors>);
 
 impl Drop for Draining<'_> {
@@ -26,7 +25,7 @@ impl Drop for Draining<'_> {
     }
 }
 
-/// See the module.
+/// Drains the server, reporting progress to the operator.
 pub(super) async fn drain(
     link: &mut Link,
     doors: &Doors,
@@ -113,7 +112,7 @@ mod tests {
     use chatty_core::id::Slot;
 
     #[test]
-    fn what_is_waited_for_is_told_in_words() {
+    fn pending_work_is_described() {
         let slot = |name: &str| Slot::new(name).unwrap();
         let state = Drain {
             sessions: 2,

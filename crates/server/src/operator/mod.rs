@@ -1,6 +1,5 @@
-//! What a running server does for its operator: it takes the commands that come through the socket of
-//! [`crate::control`] and carries them out. Everything is bounded: the line, the connections, the time
-//! to say what is wanted.
+//! The server side of [`crate::control`]: accepts the operator's commands and executes them. The
+//! command length, the number of connections and the time to send a command are all bounded.
 
 mod drain;
 
@@ -29,7 +28,7 @@ const COMMAND_BYTES: u64 = 4096;
 /// Time to send the command after connecting.
 const COMMAND_LIMIT: Duration = Duration::from_secs(10);
 
-/// What commands are carried out with.
+/// What the commands need access to.
 #[derive(Clone)]
 pub(crate) struct Door {
     pub(crate) doors: Doors,
@@ -71,7 +70,7 @@ async fn accept(listener: &UnixListener) -> Option<UnixStream> {
     match listener.accept().await {
         Ok((stream, _)) => Some(stream),
         Err(error) => {
-            // Too many open files, say: later there may be room.
+            // For example, too many open files, which may pass.
             tracing::warn!(%error, "failed to accept a control connection");
             tokio::time::sleep(Duration::from_millis(100)).await;
             None
@@ -195,7 +194,7 @@ impl Link {
         self.stream.write_all(&line).await
     }
 
-    /// Waits until whoever gave the command is gone.
+    /// Waits until the operator disconnects.
     async fn gone(&mut self) {
         let mut rest = [0; 64];
         while matches!(self.stream.read(&mut rest).await, Ok(1..)) {}

@@ -1,6 +1,6 @@
 use super::*;
 
-/// What the door answers to a line.
+/// Returns the reply to a command line.
 async fn answer(line: &[u8]) -> String {
     let (ours, theirs) = UnixStream::pair().unwrap();
     let mut link = Link::new(ours);
@@ -21,7 +21,7 @@ async fn answer(line: &[u8]) -> String {
 }
 
 #[tokio::test]
-async fn a_command_is_one_bounded_line_that_says_what_to_do() {
+async fn command_is_one_bounded_json_line() {
     let good = answer(b"{\"do\":\"drain\",\"limit_ms\":5}\n").await;
     assert_eq!(good, "{\"done\":\"Drain { limit_ms: 5, otherwise: Resume }\"}\n");
     let forced = answer(b"{\"do\":\"drain\",\"limit_ms\":5,\"otherwise\":\"stop\"}\n").await;

@@ -26,8 +26,8 @@ struct Made {
     cluster: Cluster,
 }
 
-/// A cluster on ports of its own, also while its servers do not run: a port that the system gives to whoever asks
-/// for any may be somebody else's by then.
+/// Creates a cluster whose ports stay reserved while its servers are down. An ephemeral port could
+/// be taken by another process in the meantime.
 fn make(count: u16) -> Made {
     let (dir, ports) = (TempDir::new().unwrap(), Ports::take());
     let address = |n: u16| format!("127.0.0.1:{}", ports.base() + n);
@@ -42,8 +42,8 @@ impl Made {
         self.cluster.layout.server(&Slot::new(name).unwrap()).config()
     }
 
-    /// Starts a server, as soon as the port of its last run is free: connections that were
-    /// closed hold it until their last packets cannot come any more.
+    /// Starts a server once the port of its last run is free. Closed connections hold the port
+    /// while they drain.
     async fn start(&self, name: &str) -> Running {
         let start = || Running::start(config::load(&self.config(name)).unwrap());
         tokio::time::timeout(LIMIT, async {
@@ -68,7 +68,7 @@ impl Made {
         servers
     }
 
-    /// Attaches to a server, again and again until it is ready.
+    /// Attaches to a server, retrying until it is ready.
     async fn attach(&self, name: &str) -> Client {
         tokio::time::timeout(LIMIT, async {
             loop {
@@ -155,7 +155,7 @@ impl Client {
         self.ask(send(room, text, mid, request)).await;
     }
 
-    /// The answer to that request: the message's place, or why it was refused.
+    /// Returns the response to a send: the message's key, or the refusal.
     async fn answer_to(&mut self, request: u64) -> Result<Key, Refused> {
         let request = RequestId(request);
         self.find(|item| match item {
@@ -172,7 +172,7 @@ impl Client {
         Some(Item::decode(raw.kind, &raw.body).unwrap())
     }
 
-    /// The first item that fits.
+    /// Returns the first matching item.
     async fn find<T>(&mut self, mut fits: impl FnMut(Item) -> Option<T>) -> T {
         let found = async {
             loop {
@@ -199,7 +199,7 @@ async fn stop(server: Running) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_said_to_one_server_is_heard_on_another_and_there_after_a_restart() {
+async fn message_replicates_and_survives_a_restart() {
     let made = make(3);
     let servers = made.start_all().await;
     let (mut ann, mut bob) = (made.attach("s1").await, made.attach("s2").await);
@@ -230,7 +230,7 @@ async fn what_is_said_to_one_server_is_heard_on_another_and_there_after_a_restar
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_that_stops_tells_its_clients_where_to_go() {
+async fn stopping_server_redirects_its_clients() {
     let made = make(2);
     let (s1, s2) = (made.start("s1").await, made.start("s2").await);
     let mut ann = made.attach("s1").await;
@@ -244,10 +244,10 @@ async fn a_server_that_stops_tells_its_clients_where_to_go() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_that_breaks_the_protocol_is_told_why_and_cut_off() {
+async fn protocol_violation_closes_the_session_with_a_reason() {
     let made = make(1);
     let server = made.start("s1").await;
-    // One that the wire reads, and one that it leaves to a feature.
+    // One kind that the wire layer decodes, and one that a feature decodes.
     for kind in [4, 5] {
         let mut rude = made.attach("s1").await;
         rude.to.push(kind, |to| to.extend_from_slice(b"rubbish")).unwrap();
@@ -285,7 +285,7 @@ async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
         }
     };
     assert_eq!(refused.code, Code::Busy);
-    // As the server asks: now there is room again, but for the refused one first.
+    // After the retry delay there is capacity again, but the refused message must go first.
     tokio::time::sleep(Duration::from_millis(refused.retry_ms.into())).await;
     ann.say_as("lobby", "behind it", mid(n + 1), 100).await;
     let behind = ann.answer_to(100).await.unwrap_err();
@@ -297,7 +297,7 @@ async fn a_message_refused_as_busy_is_not_overtaken_by_those_behind_it() {
     stop(server).await;
 }
 
-/// Says it again and again until it is taken.
+/// Retries a message until it is accepted.
 async fn patiently(client: &mut Client, text: &str, mid: Mid, from: u64) -> Key {
     for request in from..from + 100 {
         client.say_as("lobby", text, mid, request).await;
@@ -340,7 +340,7 @@ async fn a_server_outside_the_configuration_is_not_linked() {
 }
 
 #[test]
-fn a_stop_waits_for_no_thread_that_asks_a_silent_name_server() {
+fn shutdown_does_not_wait_for_a_stuck_dns_lookup() {
     let (begin, begun) = std::sync::mpsc::channel();
     let (_never_answers, answer) = std::sync::mpsc::channel::<()>();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build().unwrap();

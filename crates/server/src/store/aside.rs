@@ -1,7 +1,7 @@
-//! Damaged databases that were set aside, each in a folder beside the one in use.
+//! Quarantined databases: damaged ones that were moved to a folder beside the one in use.
 //!
-//! One is deleted by the next mend, once all that only it had is in use again. Until then it is the
-//! only copy of something, and is kept.
+//! The next repair deletes a quarantined database once all its events have been recovered. Until
+//! then it may be the only copy, and is kept.
 
 use std::fs::{self, File};
 use std::io;
@@ -11,10 +11,10 @@ use crate::files;
 
 /// The extension of their names; further ones end with a number.
 const EXTENSION: &str = "damaged";
-/// A file in one that has nothing any more that is not in use.
+/// The marker file in a database whose events have all been recovered.
 const SETTLED: &str = "settled";
 
-/// The databases that were set aside from the one in `folder`, the oldest first.
+/// Lists the quarantined databases of `folder`, oldest first.
 fn all(folder: &Path) -> Vec<(u32, PathBuf)> {
     let first = folder.with_extension(EXTENSION);
     let name = first.file_name().and_then(|name| name.to_str()).unwrap_or_default().to_owned();
@@ -31,24 +31,24 @@ fn all(folder: &Path) -> Vec<(u32, PathBuf)> {
     found
 }
 
-/// Those that may have what no server has.
+/// Lists the quarantined databases that may hold events that no server has.
 pub fn unsettled(folder: &Path) -> Vec<PathBuf> {
     let all = all(folder).into_iter().map(|(_, aside)| aside);
     all.filter(|aside| !aside.join(SETTLED).exists()).collect()
 }
 
-/// Notes that all of one is in use again.
+/// Marks a quarantined database as fully recovered.
 ///
 /// # Errors
-/// It cannot be noted.
+/// The marker cannot be written.
 pub fn settle(aside: &Path) -> io::Result<()> {
     let note = aside.join(SETTLED);
     File::create(&note)?.sync_all()?;
     files::sync_name(&note)
 }
 
-/// Sets a database aside, and deletes those that have nothing of their own; tells where it is. If it
-/// is not there any more, it was set aside by a mend that did not end.
+/// Quarantines a database, deletes the fully recovered ones, and returns its new path. If it is
+/// already gone, an interrupted repair moved it.
 pub(super) fn set_aside(folder: &Path) -> io::Result<PathBuf> {
     let last = all(folder).pop();
     if !folder.exists() {

@@ -1,5 +1,5 @@
-//! What a run begins with: the database opened, mended first if it is damaged. And what may be done
-//! with it while no run is on: reading, if it is sound.
+//! Opens the database for a run, repairing it first if it is damaged. Also opens a healthy database
+//! while no server runs.
 
 use std::path::Path;
 
@@ -19,11 +19,11 @@ pub struct Begun {
     pub loaded: Loaded,
 }
 
-/// Opens the database in `folder` and notes there that a run begins; of `turn` see
-/// [`FjallStore::open_in_turn`].
+/// Opens the database in `folder` and records the start of a run. For `turn`, see
+/// [`FjallStore::open_staggered`].
 ///
 /// # Errors
-/// The disk failed, or the database must not be used; the run must not begin.
+/// The disk failed, or the database must not be used. The run must not start.
 pub fn begin(folder: &Path, run: Origin, turn: usize) -> Result<Begun, StoreError> {
     if let Some(why) = needs_mending(folder) {
         mend_and_tell(folder, &why, turn)?;
@@ -51,12 +51,12 @@ fn open(folder: &Path, run: Origin, turn: usize) -> Result<Begun, StoreError> {
     })
 }
 
-/// Whether a server that does not run left a database in `folder` that may be read.
+/// Checks that a stopped server left a readable database in `folder`.
 ///
 /// # Errors
-/// There is none, or it is to be mended first.
+/// There is none, or it must be repaired first.
 pub fn check_readable(folder: &Path) -> Result<(), StoreError> {
-    // First: in the middle of a mend there is no database.
+    // Check this first, because there is no database in the middle of a repair.
     match needs_mending(folder) {
         Some(why) => Err(unmended(&why)),
         None if folder.exists() => Ok(()),
@@ -70,10 +70,10 @@ fn unmended(why: &str) -> StoreError {
     ))
 }
 
-/// Opens the database of a server that does not run, to be read. It is neither made nor mended here.
+/// Opens the database of a stopped server, without creating or repairing it.
 ///
 /// # Errors
-/// As for [`check_readable`], or it is damaged or cannot be read.
+/// As for [`check_readable`], or it is damaged or unreadable.
 pub fn open_to_read(folder: &Path) -> Result<FjallStore, StoreError> {
     check_readable(folder)?;
     guarded("opening it", || FjallStore::open(folder)).map_err(|error| match error {

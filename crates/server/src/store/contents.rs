@@ -17,18 +17,18 @@ use chatty_core::store::StoreError;
 
 const TRAILER_BYTES: usize = 38;
 const TRAILER_MAGIC: &[u8] = b"SFA!";
-/// Where in the trailer the place of the table of contents is.
+/// Where the trailer stores the offset of the table of contents.
 const PLACE: std::ops::Range<usize> = 22..30;
 const MAGIC: &[u8] = b"TOC!";
-/// Of an entry: its place and length, and at least that of its name.
+/// The minimum size of an entry: its offset, its length and the length of its name.
 const ENTRY_BYTES_MIN: u64 = 16;
 
-/// Looks at every file in the database's folder.
+/// Checks every file in the database's folder.
 ///
 /// # Errors
-/// One announces more than it holds.
+/// A file declares more entries than it can hold.
 pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
-    // What cannot be listed or read is the database's to complain of, in its own words.
+    // The database itself reports files that cannot be listed or read.
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {

@@ -1,4 +1,4 @@
-//! Flipped bits and torn files: nothing wrong is ever read, nothing is lost without being known.
+//! Flipped bits and torn files: wrong data is never read, and no loss goes undetected.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -34,7 +34,7 @@ pub(super) fn batch_ends(journal: &[u8]) -> Vec<usize> {
     journal.windows(4).enumerate().filter(ends).map(|(at, _)| at + 4).collect()
 }
 
-/// More than fits the memory, so that there are tables; how many events.
+/// Writes more than fits in the memtables, so that tables exist. Returns the number of events.
 pub(super) fn filled_more(folder: &Path) -> u64 {
     filled(folder, EVENTS_WITH_TABLES).len() as u64
 }
@@ -95,7 +95,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// The database in `folder` once more, and what stands beside it.
+/// Copies the database in `folder` and its high-water mark.
 fn copied(folder: &Path) -> TempDir {
     let copied = TempDir::new_in(folder).unwrap();
     copy(&folder.join("db"), &copied.path().join("db"));
@@ -113,12 +113,12 @@ fn files(folder: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Of a file, without the room that a journal has in advance.
+/// Returns the length of a file without a journal's preallocated space.
 fn written_bytes(file: &Path) -> u64 {
     fs::read(file).unwrap().iter().rposition(|byte| *byte != 0).map_or(0, |last| last as u64 + 1)
 }
 
-/// Reads everything again, as a verification does; what is wrong.
+/// Scrubs the whole store, and returns the first problem.
 fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
     let rooms: Arc<[RoomId]> = (0..ROOMS).map(|n| RoomId::new(u128::from(n))).collect();
     let mut at = scrub::start(within, &rooms);
@@ -138,7 +138,7 @@ fn scrubbed(store: &FjallStore, within: &Arc<Vector>) -> Option<String> {
     None
 }
 
-/// Starts on a folder as a server does, verifies, mends what is found; what stands there then.
+/// Opens a folder as a server does, scrubbing and repairing it until it is clean.
 fn started(folder: &Path) -> Begun {
     let db = folder.join("db");
     for _ in 0..3 {
@@ -155,8 +155,8 @@ fn started(folder: &Path) -> Begun {
     panic!("mended three times and still damaged");
 }
 
-/// What stands there is a part of what was written, and short only if the disk says so. Tells
-/// whether something was lost.
+/// Asserts that the store holds a prefix of what was written, and is marked lossy if it is
+/// incomplete. Returns whether something was lost.
 fn assert_honest(begun: &Begun, written: &[Entry], what: &str) -> bool {
     let mut short = false;
     for n in 0..LOGS {
@@ -174,7 +174,7 @@ fn assert_honest(begun: &Begun, written: &[Entry], what: &str) -> bool {
     short
 }
 
-/// Takes what was lost from the other servers again; then all rooms are as they were.
+/// Fetches the lost events again, and asserts that all rooms are as before.
 fn fetched_again(begun: Begun, written: &[Entry], what: &str) {
     let Begun { mut store, loaded, .. } = begun;
     let held: BTreeMap<Log, u64> = loaded.logs.iter().map(|held| (held.log, held.upto)).collect();
@@ -195,9 +195,9 @@ fn fetched_again(begun: Begun, written: &[Entry], what: &str) {
     assert_eq!(found.collect::<BTreeMap<_, _>>(), sums, "{what}: messages have no place");
 }
 
-/// Strikes each file of a database, a large one in four places, each time in a copy of all: what is
-/// right is kept, and the rest can be fetched again. `strike` is given the file, the bytes written in it
-/// and the place's number, and tells what it did.
+/// Corrupts each file of a database (a large one in four places), each time in a fresh copy.
+/// Asserts that valid data is kept and the rest can be fetched again. `strike` receives the file,
+/// its written length and the attempt number, and describes what it did.
 fn strike_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<String>) {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), EVENTS_WITH_TABLES);
@@ -223,12 +223,12 @@ fn strike_each(seed: u64, strike: impl Fn(&Path, u64, u32, &mut Rng) -> Option<S
 }
 
 #[test]
-fn mending_that_is_cut_short_is_done_again() {
+fn interrupted_repair_is_repeated() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let db = folder.path().join("db");
     note_damage(&db, "a test").unwrap();
-    // As after a crash between setting aside and the new database.
+    // As after a crash between quarantining and creating the new database.
     fs::rename(&db, db.with_extension("damaged")).unwrap();
     fs::create_dir(db.with_extension("new")).unwrap();
     let begun = begin(&db, Origin::new(100), 0).unwrap();
@@ -255,7 +255,7 @@ fn writes_of_clients_are_refused_in_the_reserve_and_all_in_its_last_quarter() {
 }
 
 #[test]
-fn a_file_that_announces_more_than_it_holds_is_damage_and_not_the_end_of_the_process() {
+fn oversized_table_of_contents_is_damage_and_does_not_abort() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let mut changed = 0;
@@ -275,7 +275,7 @@ fn a_file_that_announces_more_than_it_holds_is_damage_and_not_the_end_of_the_pro
 }
 
 #[test]
-fn a_damaged_note_of_the_newest_run_is_not_carried_along() {
+fn damaged_run_row_is_not_copied() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     {
@@ -287,7 +287,7 @@ fn a_damaged_note_of_the_newest_run_is_not_carried_along() {
 }
 
 #[test]
-fn a_database_that_lacks_any_of_its_files_is_mended() {
+fn database_with_any_file_missing_is_repaired() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let whole = folder.path().join("db");
@@ -308,7 +308,7 @@ fn change_versions(keyspace: &Path, part: &[u8], to: u8) -> usize {
     let mut changed = 0;
     for path in files(keyspace) {
         let mut content = fs::read(&path).unwrap();
-        // Its name in the table of contents follows its place, its length and that of the name.
+        // In the table of contents, the name follows the offset, the length and the name's length.
         let name = content.windows(part.len()).rposition(|bytes| bytes == part);
         let Some(entry) = name.and_then(|name| name.checked_sub(18)) else { continue };
         let number = |at: usize| u64::from_le_bytes(content[at..at + 8].try_into().unwrap());
@@ -321,8 +321,9 @@ fn change_versions(keyspace: &Path, part: &[u8], to: u8) -> usize {
 }
 
 #[test]
-fn a_version_that_is_not_as_it_was_written_is_damage_and_not_the_end_of_the_process() {
-    // Some two thousand million of what there are none of, and what the database takes for granted.
+fn corrupt_version_file_is_damage_and_does_not_abort() {
+    // A count of about two billion for empty lists, and a value that the database assumes without
+    // checking.
     for (part, to) in
         [(&b"blob_files"[..], 0x7f), (b"blob_gc_stats", 0x7f), (b"filter_hash_type", 1)]
     {
@@ -336,7 +337,7 @@ fn a_version_that_is_not_as_it_was_written_is_damage_and_not_the_end_of_the_proc
 }
 
 #[test]
-fn a_journal_is_cut_before_a_row_that_announces_more_than_a_row_can_be() {
+fn journal_is_cut_before_an_oversized_row() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let db = folder.path().join("db");
@@ -345,13 +346,14 @@ fn a_journal_is_cut_before_a_row_that_announces_more_than_a_row_can_be() {
     super::journal::check(&db).unwrap();
     assert_eq!(fs::read(&path).unwrap(), sound, "a sound one is left alone");
 
-    // The first row of the last batch: behind the end of the one before and its own beginning.
+    // The first row of the last batch comes after the previous batch's end and its own start
+    // marker.
     let ends = |bytes: &[u8]| bytes == b"FJL\x03";
     let last = sound.windows(4).rposition(ends).unwrap();
     let batch = sound[..last].windows(4).rposition(ends).unwrap() + 4;
     let row = batch + 13;
     assert_eq!(sound[row], 2, "the database's journal looks otherwise");
-    // 2 GiB of a packed value once it is unpacked, or of a value here.
+    // A length of 2 GiB, either uncompressed or as stored.
     for (compression, length) in [(1, row + 16), (0, row + 20)] {
         let mut content = sound.clone();
         content[row + 2] = compression;
@@ -367,7 +369,7 @@ fn a_journal_is_cut_before_a_row_that_announces_more_than_a_row_can_be() {
 }
 
 #[test]
-fn rows_of_logs_with_keys_of_a_wrong_length_neither_hold_up_a_mend_nor_hide_a_log() {
+fn keys_of_the_wrong_length_neither_stall_a_repair_nor_hide_a_log() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let db = folder.path().join("db");
@@ -389,10 +391,11 @@ fn rows_of_logs_with_keys_of_a_wrong_length_neither_hold_up_a_mend_nor_hide_a_lo
 }
 
 #[test]
-fn what_a_journal_lost_behind_full_tables_is_fetched_again_into_its_place() {
+fn events_lost_from_the_journal_are_refetched_despite_flushed_tables() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 20_000);
-    // The logs' memory was written out in between: their table has more than the journal's beginning.
+    // The log's memtable was flushed meanwhile, so its table has more than the start of the
+    // journal.
     let journal = folder.path().join("db/0.jnl");
     let cut = written_bytes(&journal) / 2;
     fs::File::options().write(true).open(&journal).unwrap().set_len(cut).unwrap();
@@ -420,7 +423,7 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
     assert_eq!(begun.loaded.standing, Standing::Sound, "both are whole");
     assert!(!assert_honest(&begun, &written, "two journals"));
 
-    // A page is gone; the end of a batch is none; a row is of an unknown kind.
+    // A missing page, an invalid end marker, and an unknown row kind.
     let changes: [(_, &[u8]); 3] =
         [(older.len() / 2, &[0; 4096]), (first - 3, b"K"), (first + 13 + 1, &[9])];
     for (at, bytes) in changes {
@@ -434,7 +437,7 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
         assert!(assert_honest(&begun, &written, &what));
         fetched_again(begun, &written, &what);
     }
-    // What a write that found no room left in the last one that holds anything is no damage.
+    // The remains of a write that ran out of space in the last non-empty journal are not damage.
     fs::write(struck.path().join("db/2.jnl"), [0; 10_000]).unwrap();
     let torn = [newer, &newer[..newer.len() / 2], &[0; 10_000]].concat();
     fs::write(struck.path().join("db/1.jnl"), torn).unwrap();
@@ -444,12 +447,12 @@ fn a_broken_journal_that_newer_ones_follow_is_damage() {
 }
 
 #[test]
-fn places_and_identities_of_events_that_the_log_lost_are_forgotten_with_them() {
+fn index_rows_of_lost_events_are_dropped_with_them() {
     let folder = TempDir::new().unwrap();
     let written = filled(folder.path(), 300);
     let (db, short) = (folder.path().join("db"), TempDir::new().unwrap());
     filled(short.path(), 200);
-    // The log and its heads are at 200, what was written out at another time is at 300.
+    // The log and its heads are at 200, while the keyspaces flushed at another time are at 300.
     {
         let from = Tables::open(&db, 0).unwrap();
         let to = Tables::open(&short.path().join("db"), 0).unwrap();
@@ -477,14 +480,14 @@ fn places_and_identities_of_events_that_the_log_lost_are_forgotten_with_them() {
 }
 
 #[test]
-fn reading_a_stopped_servers_data_makes_none_and_does_not_get_in_the_way_of_a_mend() {
+fn read_only_open_creates_nothing_and_does_not_block_a_repair() {
     let folder = TempDir::new().unwrap();
     let db = folder.path().join("db");
     assert!(matches!(open_to_read(&db), Err(StoreError::Unusable(_))), "nothing is there");
     let written = filled(folder.path(), 300);
     drop(open_to_read(&db).unwrap());
 
-    // As after a crash in the middle of a mend.
+    // As after a crash in the middle of a repair.
     note_damage(&db, "a test").unwrap();
     fs::rename(&db, db.with_extension("damaged")).unwrap();
     let Err(StoreError::Corrupt(why)) = open_to_read(&db) else { panic!("it was opened") };
@@ -498,7 +501,7 @@ mod long {
     use super::*;
 
     #[test]
-    fn a_bit_flipped_anywhere_is_found_and_only_what_is_right_is_kept() {
+    fn any_flipped_bit_is_detected_and_only_valid_data_is_kept() {
         strike_each(11, |file, bytes, _, rng| {
             if bytes == 0 {
                 return None;
@@ -512,7 +515,7 @@ mod long {
     }
 
     #[test]
-    fn a_file_cut_or_torn_anywhere_is_found_and_only_what_is_right_is_kept() {
+    fn any_truncated_or_torn_file_is_detected_and_only_valid_data_is_kept() {
         strike_each(12, |file, bytes, nth, rng| {
             let at = rng.below(bytes + 1);
             if nth % 2 == 0 {

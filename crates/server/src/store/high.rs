@@ -1,10 +1,10 @@
-//! How much was durable, written down beside the database.
+//! A high-water mark beside the database: how many events were durable.
 //!
-//! The database drops what follows a broken record of its journal without a word, and cannot know
-//! that it was durable once. This file says how many events there were after the newest commit. It
-//! is written after the commit and not synced: after a power cut it may be behind, never ahead. A
-//! database that holds less than it says was damaged, and perhaps in more than its logs: its keyspaces
-//! are written out at different times.
+//! The database silently drops everything after a broken journal record, and cannot know that it
+//! was once durable. This file holds the event count after the latest commit. It is written after
+//! the commit and not synced, so after a power cut it may be behind, but never ahead. A database
+//! with fewer events was damaged, perhaps beyond its logs, since its keyspaces are flushed at
+//! different times.
 
 use std::fs::File;
 use std::io::{self, ErrorKind};
@@ -15,7 +15,7 @@ use chatty_core::store::StoreError;
 
 /// The extension of its name; the rest is the database's.
 const EXTENSION: &str = "high";
-/// The count and a check of it.
+/// The count and its checksum.
 const BYTES: usize = 16;
 
 /// The file.
@@ -24,8 +24,8 @@ pub(super) struct High {
 }
 
 impl High {
-    /// Opens the file beside the database in `folder`, and tells what it said; nothing if it is new
-    /// or not to be believed.
+    /// Opens the file beside the database in `folder`. Also returns its count, unless the file is
+    /// new or invalid.
     pub(super) fn open(folder: &Path) -> Result<(Self, Option<u64>), StoreError> {
         let path = folder.with_extension(EXTENSION);
         let failed = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
@@ -39,7 +39,8 @@ impl High {
         }
     }
 
-    /// This many events are durable now. If this fails, the writer need not care: it is only a second witness.
+    /// Records the number of durable events. A failure can be ignored, since this is only a
+    /// cross-check.
     pub(super) fn set(&self, events: u64) -> io::Result<()> {
         let mut bytes = [0; BYTES];
         bytes[..8].copy_from_slice(&events.to_be_bytes());
@@ -47,7 +48,7 @@ impl High {
         self.file.write_all_at(&bytes, 0)
     }
 
-    /// The same, durable itself: it may be less than before.
+    /// Records the count durably, which is required when it decreases.
     pub(super) fn lower(&self, events: u64) -> io::Result<()> {
         self.set(events)?;
         self.file.sync_all()

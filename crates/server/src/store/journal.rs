@@ -35,11 +35,11 @@ use crate::files;
 
 /// Far more than any row takes: an event fits a frame of 1 MiB.
 const ROW_BYTES_MAX: u32 = 16 * 1024 * 1024;
-/// No batch is shorter: its beginning and its end.
+/// The minimum size of a batch: its start and end markers.
 const BATCH_BYTES_MIN: u64 = 13 + 13;
-/// A value that is packed; 0: as it is.
+/// The marker of a compressed value; 0 means uncompressed.
 const COMPRESSED: u8 = 1;
-/// What a whole batch ends with.
+/// The last bytes of an intact batch.
 const TRAILER: &[u8] = b"FJL\x03";
 /// What a journal with broken batches is called once it is copied without them.
 const BROKEN: &str = "broken";
@@ -94,11 +94,11 @@ fn save_tail(folder: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Copies each journal with a broken batch without it, so that the database reads what is before and
-/// behind. The original stays beside it, under another name.
+/// Rewrites each journal without its broken batches, so that the database reads those before and
+/// after. The original is kept under another name.
 ///
 /// # Errors
-/// One cannot be written.
+/// A journal cannot be written.
 pub(super) fn leave_out_broken(folder: &Path) -> Result<(), StoreError> {
     for path in journals(folder) {
         let io = |error: io::Error| StoreError::Io(format!("{}: {error}", path.display()));
@@ -127,7 +127,8 @@ pub(super) fn leave_out_broken(folder: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// The oldest first. What cannot be listed or read is the database's to complain of, in its own words.
+/// Lists the journals, oldest first. The database itself reports files that cannot be listed or
+/// read.
 fn journals(folder: &Path) -> Vec<PathBuf> {
     numbered(folder, "jnl")
 }
@@ -147,7 +148,7 @@ fn number(path: &Path) -> Option<u64> {
     path.file_stem()?.to_str()?.parse().ok()
 }
 
-/// Has the kernel write what it has not written yet, and read the file anew.
+/// Syncs a file and evicts it from the page cache, so that it is read from the disk.
 fn forget_cached(path: &Path) -> io::Result<()> {
     let file = File::open(path)?;
     file.sync_all()?;
@@ -160,7 +161,7 @@ fn is_empty(journal: &Path) -> bool {
     File::open(journal).and_then(|mut file| file.read(&mut first)).is_ok() && first == [0]
 }
 
-/// Whole batches that follow each other.
+/// A run of consecutive intact batches.
 #[derive(Clone, Copy, Default)]
 struct Whole {
     bytes: u64,
@@ -168,8 +169,8 @@ struct Whole {
     number: Option<u64>,
 }
 
-/// The whole batches at the beginning of a journal, and what was written behind them: not the room
-/// that a journal has in advance.
+/// Returns the intact batches at the start of a journal and the bytes written after them, excluding
+/// preallocated space.
 fn read_through(path: &Path) -> io::Result<(Whole, Vec<u8>)> {
     let whole = through(&mut BufReader::new(File::open(path)?));
     let mut file = File::open(path)?;
@@ -177,7 +178,7 @@ fn read_through(path: &Path) -> io::Result<(Whole, Vec<u8>)> {
     let (mut behind, mut zeroes) = (Vec::new(), 0);
     let mut piece = vec![0; 64 * 1024];
     loop {
-        // Most of a journal is room that was never written: 64 MiB of it at each start.
+        // Most of a journal is preallocated space: 64 MiB at each start.
         let Some(skipped) = skip_room(&mut file)? else { return Ok((whole, behind)) };
         zeroes += skipped;
         let length = file.read(&mut piece)?;
@@ -194,19 +195,19 @@ fn read_through(path: &Path) -> io::Result<(Whole, Vec<u8>)> {
     }
 }
 
-/// Goes on to where the file system has something of a file; the length of the hole before it, or
-/// `None` if nothing comes.
+/// Seeks to the next data in a sparse file. Returns the length of the skipped hole, or `None` if no
+/// data follows.
 fn skip_room(file: &mut File) -> io::Result<Option<usize>> {
     let here = file.stream_position()?;
     match rustix::fs::seek(&*file, rustix::fs::SeekFrom::Data(here)) {
         Ok(next) => Ok(Some(usize::try_from(next - here).map_err(|_| broken())?)),
         Err(Errno::NXIO) => Ok(None),
-        // It does not know: all is read. Nothing moved.
+        // The file system does not support this, so read everything. The position is unchanged.
         Err(_) => Ok(Some(0)),
     }
 }
 
-/// Reads whole batches for as long as there are any.
+/// Reads consecutive intact batches.
 fn through(from: &mut impl Read) -> Whole {
     let mut whole = Whole::default();
     let mut entry = Vec::new();
@@ -256,7 +257,7 @@ fn broken() -> io::Error {
     io::ErrorKind::InvalidData.into()
 }
 
-/// Reads a batch; an error if it is not whole. Its entries pass through `entry`.
+/// Reads a batch, and fails if it is not intact. `entry` is a scratch buffer.
 fn batch(from: &mut impl Read, entry: &mut Vec<u8>) -> io::Result<Whole> {
     entry.clear();
     let [tag] = read(from, entry)?;
@@ -292,7 +293,7 @@ fn row(from: &mut impl Read, bytes: &mut Vec<u8>) -> io::Result<()> {
     let key = u16::from_le_bytes(read(from, bytes)?);
     let value = u32::from_le_bytes(read(from, bytes)?);
     let here = u32::from_le_bytes(read(from, bytes)?);
-    // The length of a value that stands here as it is is not asked for.
+    // The uncompressed length is unused for an uncompressed value.
     let unpacked = if compression == COMPRESSED { value } else { 0 };
     if here.max(unpacked) > ROW_BYTES_MAX {
         return Err(broken());
@@ -316,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_stands_behind_room_that_was_never_written_keeps_its_place() {
+    fn data_after_a_hole_keeps_its_offset() {
         let folder = tempfile::TempDir::new().unwrap();
         let journal = folder.path().join("0.jnl");
         let file = File::create(&journal).unwrap();

@@ -1,14 +1,15 @@
-//! Cutting damage out: what can be proved is copied to a new database, and the rest comes from the
-//! other servers again.
+//! Repairs a damaged database by copying what can be verified to a new one. The rest is fetched
+//! from the other servers.
 //!
-//! A flipped bit makes a block of the database unreadable, for compaction too, so a single row cannot
-//! be mended in its place. The damaged database is set aside as a whole (`aside.rs`) and each log is
-//! copied as far as its chain proves it; timelines, registers and sums are made anew from that. The new
-//! disk is `Lossy`: it says so in every hello, is counted by what it holds now, and is sound when it has
-//! fetched what it lost. What is behind the damage and on no other server is said again (`rest.rs`).
+//! A flipped bit makes a whole block unreadable, even for compaction, so a single row cannot be
+//! repaired in place. The damaged database is quarantined (`quarantine.rs`), and each log is copied
+//! as far as its hash chain verifies. Timelines, registers and sums are rebuilt from that. The new
+//! disk is `Lossy`: it announces that in every hello, is counted by what it holds now, and becomes
+//! healthy once it has fetched what it lost. Events after the damage that no other server has are
+//! rewritten (`salvage.rs`).
 //!
-//! Every step can be repeated, so a crash in between costs a second try: the note of the damage
-//! goes last.
+//! Every step can be repeated, so a crash only costs another attempt. The damage note is removed
+//! last.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -37,18 +38,18 @@ const COPY_EVENTS: u64 = 1024;
 /// The most bytes of events copied in one batch.
 const COPY_BYTES: usize = 1024 * 1024;
 
-/// What mending came to.
+/// The result of a repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mended {
-    /// Events that were proved and kept.
+    /// The number of events that were verified and kept.
     pub kept: u64,
     /// Whether the damaged database could be opened at all.
     pub opened: bool,
-    /// Where it is.
+    /// The path of the quarantined database.
     pub aside: PathBuf,
 }
 
-/// Notes that the database in `folder` is damaged and must be mended before it is used again.
+/// Records that the database in `folder` is damaged and must be repaired before its next use.
 ///
 /// # Errors
 /// The note could not be written.
@@ -59,24 +60,24 @@ pub fn note_damage(folder: &Path, why: &str) -> io::Result<()> {
     files::sync_name(folder)
 }
 
-/// Whether damage was noted and not mended yet; what was noted.
+/// Returns the recorded damage, if it has not been repaired yet.
 pub fn needs_mending(folder: &Path) -> Option<String> {
-    // The note's content is for people; a damaged note is a note all the same.
+    // The contents are only informative, so a damaged note still counts.
     let bytes = fs::read(note(folder)).ok()?;
     Some(String::from_utf8_lossy(&bytes).trim().to_owned())
 }
 
-/// Makes the database in `folder` anew from what of it can be proved; of `turn` see
-/// [`FjallStore::open_in_turn`].
+/// Rebuilds the database in `folder` from what can be verified. For `turn`, see
+/// [`FjallStore::open_staggered`].
 ///
 /// # Errors
-/// The new database cannot be written; the note stays, and the next start tries again.
+/// The new database cannot be written. The note stays, and the next start tries again.
 pub fn mend(folder: &Path, turn: usize) -> Result<Mended, StoreError> {
     let fresh = folder.with_extension("new");
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     let aside = set_aside(folder).map_err(io)?;
     make_anew(folder, &aside, &fresh, turn).map_err(|error| {
-        // A part of it is of no use, and takes room.
+        // A partial copy is useless and takes up space.
         let _ = files::remove_folder(&fresh);
         match error {
             StoreError::Io(why) => StoreError::Io(format!(
@@ -92,7 +93,7 @@ fn make_anew(folder: &Path, aside: &Path, fresh: &Path, turn: usize) -> Result<M
     let io = |error: io::Error| StoreError::Io(format!("{}: {error}", folder.display()));
     files::remove_folder(fresh).map_err(io)?;
     let mut store = FjallStore::open_as_it_is(fresh, turn)?.0;
-    // The database is not made for damaged files: it may give up in the middle.
+    // The database may panic on damaged files.
     let copied = catch_unwind(AssertUnwindSafe(|| copy(aside, &mut store)));
     let opened = copied.unwrap_or(Ok(false))?;
     let standing = Some(Standing::Lossy.max(store.load()?.standing));
@@ -106,17 +107,17 @@ fn make_anew(folder: &Path, aside: &Path, fresh: &Path, turn: usize) -> Result<M
     Ok(Mended { kept, opened, aside: aside.to_owned() })
 }
 
-/// Copies what can be proved; tells whether the damaged database could be opened. Its errors end
-/// only what they are found in.
+/// Copies what can be verified, and returns whether the damaged database could be opened. A read
+/// error only ends the part in which it occurs.
 ///
 /// # Errors
-/// The new database's.
+/// Writing the new database failed.
 fn copy(from: &Path, to: &mut FjallStore) -> Result<bool, StoreError> {
     journal::leave_out_broken(from)?;
     let tables = match Tables::open(from, 0) {
         Ok(tables) => tables,
-        // The disk itself fails, or has no room: that proves nothing about what is on it. Nor is it damage if a later
-        // release wrote it: that one can mend it.
+        // A failing or full disk says nothing about the data on it. Data from a later release is
+        // not damaged either, and that release can repair it.
         Err(error @ (StoreError::Io(_) | StoreError::Unusable(_))) => return Err(error),
         Err(StoreError::Corrupt(_)) => return Ok(false),
     };
@@ -147,8 +148,8 @@ pub(super) fn heads(tables: &Tables) -> BTreeMap<Log, u64> {
 pub(super) fn logs(tables: &Tables) -> BTreeSet<Log> {
     let snapshot = tables.db.snapshot();
     let mut logs: BTreeSet<Log> = heads(tables).into_keys().collect();
-    // Rows of `meta` may be what is damaged: one look at the beginning of each log. A key of another
-    // length than ours is stepped over by itself, wherever it sorts.
+    // The `meta` rows may be the damaged ones, so also seek to the start of each log. A key of
+    // unexpected length is skipped individually, wherever it sorts.
     let mut from = Vec::new();
     while let Some(row) = snapshot.range(&tables.log, from..).next()
         && let Ok(key) = row.key()
@@ -168,7 +169,7 @@ fn copy_log(view: &Frozen<'_>, log: Log, to: &mut FjallStore) -> Result<(), Stor
     loop {
         let next = walk.next;
         let read = view.events(log, next, next.saturating_add(COPY_EVENTS - 1), COPY_BYTES);
-        // One at a time up to the damage, if a whole piece cannot be read.
+        // If the range cannot be read, read one event at a time up to the damage.
         let read = read.or_else(|_| view.events(log, next, next, COPY_BYTES));
         let entries = match read {
             Ok(entries) => entries,

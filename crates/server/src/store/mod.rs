@@ -1,17 +1,15 @@
-//! The disk of a server: [`FjallStore`] keeps what `chatty_core::store` plans in a fjall database.
+//! A server's storage: [`FjallStore`] stores what `chatty_core::store` plans in a fjall database.
 //!
-//! What a batch writes and how a question is answered is decided in the core; here is only where
-//! a row lies and what makes it durable. One writer, any number of readers beside it. A commit is
-//! one atomic journal record and one `fdatasync`.
+//! The core decides what a batch writes and how a query is answered. This module only decides where
+//! rows are stored and makes them durable. There is one writer and any number of concurrent
+//! readers. A commit is one atomic journal record and one `fdatasync`.
 //!
-//! - `rows.rs`, `tables.rs`, `view.rs`, `writes.rs`: the database's keyspaces, read and written
-//! - `row.rs`: any one row, read
-//! - `newest.rs`: which messages need not be looked for
-//! - `high.rs`: beside the database, how much of it was durable
-//! - `begin.rs`: a run's first look, mended if need be; a look while no run is on
-//! - `journal.rs`: what a power cut left, told from damage
-//! - `mend.rs`, `aside.rs`, `rest.rs`: damage is cut out, set aside, and what only it had is found again
-//! - `contents.rs`, `version.rs`: damage over which the database would end the process
+//! - `encoding`, `tables`, `view`, `writes`: reading and writing the keyspaces
+//! - `decode_row`: decoding an arbitrary row
+//! - `recent_ids`: skipping lookups for new messages
+//! - `startup`: opening the database, with a repair if needed
+//! - `integrity`: detecting damage and torn writes before opening
+//! - `repair`: quarantining, rebuilding and salvaging a damaged database
 
 mod aside;
 mod begin;
@@ -63,10 +61,10 @@ use writes::Writes;
 /// The open database, or nothing while it cannot be opened again after a failed write.
 type Shared = Arc<RwLock<Option<Tables>>>;
 
-/// What other servers have is written until only this part of the reserve is left.
+/// Replicated events are still written until the free space falls to the reserve divided by this.
 const LEAST: u64 = 4;
 
-/// A disk in a folder.
+/// A store in a folder.
 pub struct FjallStore {
     folder: PathBuf,
     /// See [`Self::open_in_turn`].
@@ -76,27 +74,27 @@ pub struct FjallStore {
     health: Health,
     high: High,
     newest: RefCell<Newest>,
-    /// Bytes of the volume that are left alone.
+    /// The bytes to keep free on the volume.
     reserve: u64,
-    /// Whether the database was opened again after tidying up failed, and nothing was written since.
+    /// Whether the database was reopened after a failed compaction, with no write since.
     tried_again: bool,
 }
 
 /// Whether the database takes writes.
 enum Health {
     Sound,
-    /// There was no room for a write, so the database has to be opened again. The write may still be there, whole,
-    /// because the rest of it is written when the database is closed.
+    /// A write ran out of space, so the database must be reopened. The write may still be there in
+    /// full, because the rest of it is written when the database closes.
     Full(Option<Unsure>),
     /// The disk did not confirm a write. The kernel may have dropped what it could not write, so
     /// that another attempt would succeed without it.
     Unconfirmed(String),
 }
 
-/// A write of which it is not known whether it arrived.
+/// A write that may or may not have reached the disk.
 #[derive(Clone)]
 struct Unsure {
-    /// The logs it continues, as they are with it.
+    /// The heads of the logs after this write.
     heads: BTreeMap<Log, LoadedLog>,
     /// What it writes.
     rows: Vec<Row>,
@@ -132,8 +130,7 @@ impl FjallStore {
         Self::open_in_turn(folder, 0)
     }
 
-    /// The same for a server that is one of several that hold the same: each `turn` tidies up at
-    /// other moments.
+    /// Like [`Self::open`], for one of several replicas. Each `turn` compacts at different times.
     ///
     /// # Errors
     /// As for [`Self::open`].
@@ -150,15 +147,16 @@ impl FjallStore {
         }
     }
 
-    /// The same, however much is missing. Also returns how many events there were before, if that is known.
+    /// Opens the database without checking for lost events. Also returns the previous event count,
+    /// if known.
     fn open_as_it_is(folder: &Path, turn: usize) -> Result<(Self, Option<u64>), StoreError> {
         let tables = Tables::open(folder, turn)?;
         let heads = read_heads(&tables)?;
         check_heads(&tables, &heads)?;
         let newest = Newest::after(Frozen::now(&tables).newest_mid_ms()?).into();
         let (high, before) = High::open(folder)?;
-        // What is new in a folder is on the disk only when the folder is, and the database does not
-        // see to it for its keyspaces.
+        // New entries in a folder are durable only once the folder is synced, and the database does
+        // not do that for its keyspaces.
         let keyspaces = folder.join(version::KEYSPACES);
         let folders = [Some(keyspaces.as_path()), Some(folder), folder.parent()];
         let mut folders = folders.into_iter().flatten();
@@ -179,8 +177,9 @@ impl FjallStore {
         Ok((store, before))
     }
 
-    /// Leaves this much of the volume free: below it there is no room for what clients write, and below a part of it
-    /// (`LEAST`) for any write. The database recovers badly from a write that found no room, and needs some to tidy up.
+    /// Keeps this much of the volume free. Below it, client writes are refused, and below a
+    /// fraction of it, all writes. The database recovers badly from running out of space, and needs
+    /// some for compaction.
     #[must_use]
     pub const fn with_reserve(mut self, bytes: u64) -> Self {
         self.reserve = bytes;
@@ -207,16 +206,16 @@ impl FjallStore {
         }
     }
 
-    /// Whether there is room for any write.
+    /// Checks that there is space for any write at all.
     fn check_room(&self) -> Result<(), StoreError> {
         self.check_free(self.reserve / LEAST).map_err(StoreError::Io)
     }
 
-    /// Writes down, durably, that a new run of the server begins, and tells the newest run before
-    /// it that wrote events here and how many: what the new run's Boot names as its predecessor.
+    /// Durably records the start of a run. Returns the latest earlier run that wrote events here
+    /// and their count, which the new run's Boot event names as its predecessor.
     ///
     /// # Errors
-    /// The disk failed or is damaged; the run must not begin.
+    /// The disk failed or is damaged. The run must not start.
     pub fn begin_run(&mut self, run: Origin) -> Result<Option<(Origin, u64)>, StoreError> {
         let heads = &self.heads;
         with_tables(&self.shared, |tables| {
@@ -237,19 +236,19 @@ impl FjallStore {
         })
     }
 
-    /// Keeps the row of the newest run as another database had it.
+    /// Stores the latest-run row copied from another database.
     fn put_run(&self, row: &[u8]) -> Result<(), StoreError> {
         with_tables(&self.shared, |tables| put_run(tables, row))
     }
 
-    /// Opens the database again after there was no room for a write. Tells what the write did if
-    /// it is there.
+    /// Reopens the database after a write ran out of space. Returns the write if it turns out to be
+    /// stored.
     fn reopen(&mut self, unsure: Option<Unsure>) -> Result<Option<Unsure>, StoreError> {
         let mut shared = self.shared.write().unwrap_or_else(PoisonError::into_inner);
         *shared = None;
         journal::check(&self.folder)?;
         let tables = Tables::open(&self.folder, self.turn)?;
-        // What was read back came from the kernel's memory, not from the disk.
+        // The data just read came from the page cache, so sync it.
         tables.db.persist(PersistMode::SyncAll).map_err(store_error)?;
         let found = read_heads(&tables)?;
         let mut with = self.heads.clone();
@@ -335,17 +334,17 @@ impl FjallStore {
     }
 }
 
-/// The newest run, and the newest one before it that wrote events. Behind them stands the minor version of the
-/// run's program; one that does not note what other servers speak writes none.
+/// The latest run, and the latest one before it that wrote events. The minor version of the run's
+/// program follows, unless that program does not record the versions of other servers.
 type RunRow = (Origin, Option<(Origin, u64)>);
 
-/// Whether the program of the newest run noted what other servers speak.
+/// Whether the program of the latest run recorded the versions of other servers.
 fn notes_versions(row: &[u8]) -> bool {
     postcard::from_bytes::<(RunRow, u16)>(row).is_ok()
 }
 
-/// What other servers spoke is not known any more: while an older program ran here they may have gone back
-/// to it as well.
+/// Forgets the other servers' versions. While an older program ran here, they may have been
+/// downgraded too.
 fn forget_versions(tables: &Tables) -> Result<(), StoreError> {
     let mut batch = tables.db.batch();
     for holder in meta_rows(tables, tag::SLOT, read_slot) {
@@ -394,7 +393,7 @@ impl Store for FjallStore {
                 if let Some(arrived) = self.reopen(unsure.clone())?
                     && arrived.is_of(batch)
                 {
-                    // Read back, but from the kernel's memory perhaps: written once more.
+                    // It was read back, but perhaps from the page cache, so write it again.
                     return self.write(arrived);
                 }
             }
@@ -417,13 +416,13 @@ impl Store for FjallStore {
 }
 
 impl Drop for FjallStore {
-    /// Closes the database, also if readers are still about.
+    /// Closes the database, even if readers still exist.
     fn drop(&mut self) {
         *self.shared.write().unwrap_or_else(PoisonError::into_inner) = None;
     }
 }
 
-/// Reads beside the writer.
+/// Reads concurrently with the writer.
 #[derive(Clone)]
 pub struct FjallReader {
     shared: Shared,
@@ -435,8 +434,8 @@ impl Reader for FjallReader {
     }
 }
 
-/// Does something with a database whose files may be damaged. The database is not made for that and may
-/// panic: that is an error like others, which says what it was `doing`.
+/// Runs an operation on a database that may be damaged. The database may panic on damaged files,
+/// which becomes an error that says what it was `doing`.
 pub(crate) fn guarded<T>(
     doing: &str,
     run: impl FnOnce() -> Result<T, StoreError>,
@@ -476,8 +475,8 @@ fn read_heads(tables: &Tables) -> Result<BTreeMap<Log, LoadedLog>, StoreError> {
     meta_rows(tables, tag::LOG, read_log).map(|head| head.map(|head| (head.log, head))).collect()
 }
 
-/// Whether the logs go as far as their heads say. When the database drops the end of a broken journal
-/// it keeps the tables that it wrote meanwhile: some of a message's rows are gone then, others not.
+/// Checks that each log is as long as its head says. When the database drops the end of a broken
+/// journal, it keeps the tables flushed meanwhile, so only some of a message's rows may survive.
 fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), StoreError> {
     let view = Frozen::now(tables);
     for log in mend::logs(tables) {
@@ -490,8 +489,8 @@ fn check_heads(tables: &Tables, heads: &BTreeMap<Log, LoadedLog>) -> Result<(), 
     Ok(())
 }
 
-/// All rows of `meta` under a tag, parsed, or what is wrong with them: a start wants all of them, a mend
-/// those before the first that cannot be read.
+/// Parses all `meta` rows with this tag. A start needs all of them; a repair uses those before the
+/// first error.
 fn meta_rows<T>(
     tables: &Tables,
     tag: u8,

@@ -1,5 +1,5 @@
-//! Which messages may be on the disk, in memory: nearly every message that comes is new, and a look
-//! for it in the database would find nothing.
+//! An in-memory filter of recent message IDs. Nearly every incoming message is new, so this saves a
+//! database lookup that would find nothing.
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher as _, RandomState};
@@ -10,17 +10,17 @@ use chatty_core::event::Identity;
 /// Identities in each of the two halves: 8 bytes each, so 2 MiB in all with the room to grow.
 const HALF: usize = 65_536;
 
-/// The newest identities that were asked for. All message ids from `floor_ms` on are here, so one that is not is on no
-/// disk.
+/// The identities that were looked up recently. It covers all message IDs from `cutoff_ms` on, so
+/// one that is absent is not on disk.
 pub(super) struct Newest {
-    /// Other hashes in each process: nobody can have his messages share one.
+    /// Randomly seeded, so that nobody can craft collisions.
     hasher: RandomState,
     floor_ms: u64,
     young: Half,
     old: Half,
 }
 
-/// Hashes of identities. Two that share one cost a look at the disk.
+/// Hashes of identities. A collision only costs a disk lookup.
 #[derive(Default)]
 struct Half {
     hashes: HashSet<u64>,
@@ -29,14 +29,14 @@ struct Half {
 }
 
 impl Newest {
-    /// Nothing yet; the disk has message ids up to that unix millisecond.
+    /// Creates an empty filter for a disk whose message IDs go up to this unix millisecond.
     pub(super) fn after(upto_ms: u64) -> Self {
         let floor_ms = upto_ms.saturating_add(1);
         let (young, old) = (Half::default(), Half::default());
         Self { hasher: RandomState::new(), floor_ms, young, old }
     }
 
-    /// Whether the disk cannot have the identity. From now on it may.
+    /// Whether the identity is certainly not on disk. Also records that it may be from now on.
     pub(super) fn is_new(&mut self, identity: &Identity) -> bool {
         let ms = identity.mid.unix_ms();
         if ms < self.floor_ms {
@@ -45,7 +45,8 @@ impl Newest {
         let hash = self.hasher.hash_one(identity);
         let in_old = self.old.hashes.contains(&hash);
         let half = if in_old { &mut self.old } else { &mut self.young };
-        // Also of one that only shares its hash: it is forgotten with the half, and the floor says so.
+        // Also on a collision: the identity is forgotten with this half, so the cutoff must cover
+        // it.
         half.upto_ms = half.upto_ms.max(ms);
         if in_old || !half.hashes.insert(hash) {
             return false;
@@ -68,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn new_is_only_what_was_never_asked_for_and_is_younger_than_the_disk() {
+    fn only_unseen_ids_newer_than_the_disk_are_new() {
         let mut newest = Newest::after(100);
         assert!(!newest.is_new(&of(100, 1)), "the disk may have it");
         assert!(newest.is_new(&of(101, 1)));
@@ -77,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_asked_for_is_never_new_again_however_much_comes_after_it() {
+    fn seen_id_is_never_new_again() {
         let mut newest = Newest::after(0);
         let all = 3 * HALF as u64;
         for n in 1..=all {
@@ -90,7 +91,7 @@ mod tests {
         assert!(newest.is_new(&of(all + 1, 1)));
     }
     #[test]
-    fn a_message_that_shares_its_hash_with_another_is_not_new_when_both_are_forgotten() {
+    fn colliding_id_is_not_new_after_eviction() {
         let mut newest = Newest::after(0);
         let (hidden, others) = (of(900, 1), 2..2 + HALF as u64);
         // Some older message has the same hash.

@@ -1,7 +1,8 @@
-//! What a damaged database has behind the damage.
+//! Salvages the events that a damaged database holds after the damage.
 //!
-//! A log has no holes, so that a mend keeps each only up to the damage. What follows comes from the
-//! other servers. What none of them has is found here: it can be said again, under its old ids.
+//! A log has no gaps, so a repair keeps each log only up to the damage, and the rest comes from the
+//! other servers. This module finds the events that none of them has, so that they can be rewritten
+//! under their old IDs.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -19,16 +20,16 @@ use super::tables::Tables;
 use super::view::Frozen;
 use super::{FjallReader, guarded, with_tables};
 
-/// The most events told at once.
+/// The maximum number of events passed on at once.
 const PIECE: usize = 256;
-/// How long to wait for them…
+/// How long to wait until they are stored.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// … and how often to look for them.
+/// How often to check for them.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Tells which events of the database in `aside` are nowhere in the one that is read by `now`, in the
-/// order in which they were said, and after each piece waits until it is there. Tells how many there
-/// were.
+/// Passes to `give` the events of the database in `aside` that are missing from the one that `now`
+/// reads, in their original order. Waits after each batch until it is stored. Returns the number of
+/// events.
 ///
 /// # Errors
 /// One of the two databases cannot be read.
@@ -70,7 +71,7 @@ pub fn rest_of(
     }
 }
 
-/// What is still to be read of a log.
+/// The unread part of a log.
 struct Behind {
     /// The first that was not read yet.
     next: u64,
@@ -94,14 +95,14 @@ fn behind(old: &Tables, held: &BTreeMap<Log, u64>) -> BTreeMap<Log, Behind> {
     all
 }
 
-/// The event that was said first of those that come next in the logs.
+/// Returns the earliest of the logs' next events.
 fn next(old: &Tables, logs: &mut BTreeMap<Log, Behind>) -> Option<Entry> {
     logs.retain(|log, behind| fill(old, *log, behind));
     let first = logs.values_mut().min_by_key(|log| log.ready.front().map(|e| e.event.hlc))?;
     first.ready.pop_front()
 }
 
-/// Reads on, over what cannot be read, until there is an event; tells whether there is one.
+/// Reads ahead, skipping unreadable rows, until there is an event. Returns whether there is one.
 fn fill(old: &Tables, log: Log, behind: &mut Behind) -> bool {
     while behind.ready.is_empty() && behind.next <= behind.last {
         let row = guarded("reading", || Frozen::now(old).chunk_of(log, behind.next));
@@ -113,12 +114,12 @@ fn fill(old: &Tables, log: Log, behind: &mut Behind) -> bool {
     !behind.ready.is_empty()
 }
 
-/// Whether what an event says is missing: there is no message of that name, or it would change shared state. What its
-/// room no longer keeps is not missed.
+/// Whether an event's effect is missing: no message has its identity, or it would change shared
+/// state. Messages past their room's retention do not count.
 ///
-/// If the same state was written several times, only the write that won there counts: written again, the others would
-/// be newer than it. Where the first write counts, as for who made a room, one that is there now came before what is
-/// written again.
+/// If a register was written several times, only the winning write counts, because the others would
+/// be newer than it once rewritten. For first-write-wins registers, such as a room's creator, an
+/// existing value precedes anything that is rewritten.
 fn is_missing(
     now: &FjallReader,
     winners: &BTreeMap<RegisterKey, Register>,
@@ -142,7 +143,7 @@ fn is_missing(
     })
 }
 
-/// Whether no later write takes the place of this one.
+/// Whether later writes never replace this one.
 const fn first_counts(held: &Register) -> bool {
     matches!(held, Register::Room { .. } | Register::Feature { merge: Merge::First, .. })
 }

@@ -1,5 +1,5 @@
-//! One row at a time, read as a start, a look-up and a mend read it: what arbitrary bytes in a
-//! database can come to.
+//! Decodes any single row with the same code that startup, lookups and repairs use, to test what
+//! arbitrary bytes in a database can cause.
 
 use chatty_core::event::Identity;
 use chatty_core::id::{Log, Origin, RoomId, ServerId};
@@ -21,20 +21,20 @@ use super::{RunRow, read_run};
 pub enum Table {
     /// Events by log and number.
     Log,
-    /// Places of timelines.
+    /// Timeline positions.
     Timelines,
     /// Keys of messages and changes by identity.
     Messages,
     /// Registers.
     Registers,
-    /// Writes of registers that lost.
+    /// Superseded register writes.
     Lost,
     /// Everything else.
     Meta,
 }
 
 impl Table {
-    /// All of them.
+    /// All tables.
     pub const ALL: [Self; 6] =
         [Self::Log, Self::Timelines, Self::Messages, Self::Registers, Self::Meta, Self::Lost];
 
@@ -51,41 +51,41 @@ impl Table {
     }
 }
 
-/// What a row says.
+/// The contents of a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// Events of a log that follow each other.
+    /// Consecutive events of a log.
     Events(Vec<Entry>),
-    /// A place of a timeline.
+    /// A timeline position.
     Place(Key),
     /// The keys of a message.
     Keys(Identity, Vec<Key>),
     /// A register.
     Register(RegisterKey, Register),
-    /// A write of a register that lost.
+    /// A superseded register write.
     Lost(Key, RegisterKey),
     /// How far a log goes.
     Head(LoadedLog),
     /// What another disk holds of a log.
     Disk(ServerId, Log, u64),
-    /// Who holds a slot.
+    /// The identity that holds a server name.
     Slot(SlotHolder),
     /// The sum of a room.
     Sum(RoomId, Sum),
-    /// How much this disk can be trusted.
+    /// The health of this disk.
     Standing(Standing),
     /// The cluster time at the last write.
     Time(SavedTime),
     /// The newest run, and the one before it that wrote.
     Run(Origin, Option<(Origin, u64)>),
-    /// Nothing that this version asks for.
+    /// A row that this version does not use.
     Unasked,
 }
 
-/// Reads a row as it stands in a table.
+/// Decodes a row of a table.
 ///
 /// # Errors
-/// [`StoreError::Corrupt`]: no such row was ever written.
+/// [`StoreError::Corrupt`] if no version writes such a row.
 pub fn read_row(table: Table, key: &[u8], value: &[u8]) -> Result<Found, StoreError> {
     match table {
         Table::Log => {
@@ -141,7 +141,7 @@ mod tests {
     use chatty_core::vector::Vector;
 
     #[test]
-    fn a_log_longer_than_a_log_can_be_is_damage() {
+    fn log_longer_than_the_maximum_is_damage() {
         let log = Log::of(Origin::new(1));
         for (upto, sound) in [(SEQ_MAX, true), (SEQ_MAX + 1, false), (u64::MAX, false)] {
             let mut head = upto.to_be_bytes().to_vec();
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_register_with_the_value_of_another_kind_is_damage() {
+    fn register_with_a_value_of_another_kind_is_damage() {
         let key = RegisterKey::Mark(RoomId::new(1), AccountId::new(1));
         let mark = Register::Mark { seen: Vector::new() };
         let direct = Register::Direct { low: AccountId::new(1), high: AccountId::new(2) };

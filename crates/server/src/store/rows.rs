@@ -1,9 +1,9 @@
-//! How rows are written: big-endian keys, so that bytewise order is the order of sequence numbers,
-//! of timelines and of time; values of fixed width where that is possible, postcard elsewhere.
+//! The encoding of rows. Keys are big-endian, so that byte order matches the order of sequence
+//! numbers, timelines and time. Values have a fixed width where possible, and use postcard
+//! otherwise.
 //!
-//! Ids stand in full. Short numbers for origins and rooms would save a third of a key, but every
-//! read would need a second look-up, and blocks on disk leave out what a key shares with the one
-//! before it anyway.
+//! IDs are stored in full. Short numbers for origins and rooms would save a third of a key, but
+//! every read would need a second lookup, and blocks on disk use prefix compression anyway.
 
 use chatty_core::chat::features::SINCE;
 use chatty_core::event::{Event, Identity};
@@ -15,11 +15,11 @@ use chatty_core::time::{Hlc, Key};
 
 /// The format of a database without changes of features.
 pub(super) const FORMAT: u32 = 2;
-/// The one before it, read as well: there every event has a row of its own.
+/// The previous format, which is still read. It has one row per event.
 pub(super) const FORMAT_BEFORE: u32 = 1;
-/// The least format after a feature's first change: the version of servers that obey it. The number keeps older
-/// programs away from the data: the first release would take such a register for damage, others would not obey it.
-/// Until then they may be started again.
+/// The minimum format after a feature's first change: the server version that enforces it. This
+/// keeps older programs away from the data, since the first release would treat such a register as
+/// damage and others would not enforce it. Until then, a downgrade is possible.
 pub(super) fn format_with(feature: u16) -> u32 {
     SINCE.needed(feature).into()
 }
@@ -34,11 +34,11 @@ pub(super) mod tag {
     pub(crate) const LOG: u8 = b'l';
     /// What another server said it holds of a log.
     pub(crate) const DISK: u8 = b'd';
-    /// Who holds a slot.
+    /// The identity that holds a server name.
     pub(crate) const SLOT: u8 = b's';
     /// A room's sum.
     pub(crate) const SUM: u8 = b'r';
-    /// How much this disk can be trusted.
+    /// The health of this disk.
     pub(crate) const STANDING: &[u8] = b"h";
     /// The cluster time at the last write. Older releases ignore it.
     pub(crate) const TIME: &[u8] = b"t";
@@ -53,13 +53,13 @@ pub(super) fn event_key(log: Log, seq: u64) -> [u8; 26] {
     key
 }
 
-/// The most events in a row of `log`…
+/// The maximum number of events in a row of `log`.
 pub(super) const CHUNK_EVENTS: u64 = 32;
-/// … and the most bytes, if it has several: a block on disk, which is read as a whole anyway.
+/// The maximum size of a row with several events: one disk block, which is read whole anyway.
 const CHUNK_BYTES: usize = 4096;
 
-/// Events of a log that follow each other and share a row, under the number of the first: a row
-/// costs the database more than what is in it. Each stands there with its chain before it.
+/// Consecutive events of a log that share a row, keyed by the number of the first, because a row's
+/// overhead exceeds its contents. Each event is preceded by its chain hash.
 #[derive(Default)]
 pub(super) struct Chunk {
     events: u64,
@@ -77,12 +77,12 @@ impl Chunk {
     pub(super) fn push(&mut self, entry: &Entry) {
         let mut value = std::mem::take(&mut self.value);
         let bytes = size_of::<u64>() + entry.event.cost();
-        // Most are alone in their row. Where a second comes, others follow.
+        // Most rows have one event. If there is a second, more usually follow.
         let others = if self.events == 0 { 0 } else { CHUNK_BYTES.saturating_sub(value.len()) };
         value.reserve_exact(bytes.max(others));
         self.events += 1;
         value.extend(entry.chain.to_be_bytes());
-        // Plain data into a vector: postcard has nothing to fail on.
+        // Serializing plain data into a vector cannot fail.
         self.value = postcard::to_extend(&*entry.event, value).unwrap_or_default();
     }
 
@@ -254,7 +254,7 @@ pub(super) fn slot_key(slot: &Slot) -> Vec<u8> {
 pub(super) fn slot_value(holder: &SlotHolder) -> Vec<u8> {
     let mut value = holder.server.to_bytes().to_vec();
     value.extend(holder.generation.to_be_bytes());
-    // At the end, where programs of the first release do not look.
+    // This goes last, where the first release does not look.
     value.extend(holder.minor.map(u16::to_be_bytes).into_iter().flatten());
     value
 }
@@ -322,7 +322,7 @@ impl Cursor<'_> {
         self.array().map(u64::from_be_bytes)
     }
 
-    /// How many events of a log.
+    /// Reads a log's event count.
     fn upto(&mut self) -> Option<u64> {
         self.u64().filter(|upto| *upto <= SEQ_MAX)
     }
@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_goes_on_is_none() {
+    fn key_with_trailing_bytes_is_rejected() {
         let log = Log::of(Origin::new(1));
         let identity =
             Identity { room: RoomId::new(1), account: AccountId::new(2), mid: Mid::at(3, 4) };
@@ -365,14 +365,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn the_bytes_of_keys_sort_as_keys_do(a in key(), b in key()) {
+        fn encoded_keys_keep_their_order(a in key(), b in key()) {
             prop_assert_eq!(a.cmp(&b), key_bytes(a).cmp(&key_bytes(b)));
             prop_assert_eq!(read_key(&key_bytes(a)), Some(a));
             prop_assert_eq!(read_place(&place_key(RoomId::new(7), a)), Ok(a));
         }
 
         #[test]
-        fn no_bytes_make_a_reader_panic(key in prop::collection::vec(any::<u8>(), 0..60),
+        fn arbitrary_bytes_never_panic(key in prop::collection::vec(any::<u8>(), 0..60),
                                         value in prop::collection::vec(any::<u8>(), 0..60)) {
             let _ = (read_log(&key, &value), read_disk(&key, &value), read_slot(&key, &value));
             let _ = (read_sum(&key, &value), read_key(&value), read_place(&key));

@@ -1,4 +1,4 @@
-//! What a power cut and what damage may cost, to the event.
+//! Exactly which events a power cut or damage may lose.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -36,14 +36,15 @@ fn strike(folder: &Path, at: usize, with: &[u8]) {
     fs::write(path, content).unwrap();
 }
 
-/// Says again, in a log of this run, what only the database set aside has; how many events.
+/// Rewrites the events that only the quarantined database has into this run's log, and returns
+/// their number.
 fn said_again(begun: &mut Begun, aside: &Path) -> u64 {
     let anew = Log::of(Origin::new(100));
     let (reader, mut seq, mut chain) = (begun.store.reader(), 0, 0);
     let said = rest_of(aside, &reader, |events| {
         let entries = events.into_iter().map(|event| {
             seq += 1;
-            // At its old time, and now in the order of things.
+            // It keeps its wall time but gets a new position in the order.
             let event = Event { seq, hlc: Hlc::at_ms(9_000_000 + seq), ..(*event).clone() };
             chain = event.chain(chain);
             Entry { log: anew, event: event.into(), chain }
@@ -55,13 +56,13 @@ fn said_again(begun: &mut Begun, aside: &Path) -> u64 {
 }
 
 #[test]
-fn an_unfinished_write_costs_itself_alone() {
+fn torn_write_loses_only_itself() {
     for lost in 0..3 {
         let folder = TempDir::new().unwrap();
         filled(folder.path(), 3 * BATCH);
         let ends = batch_ends(&fs::read(folder.path().join(JOURNAL)).unwrap());
         let [.., before, end] = ends[..] else { panic!("fewer batches than were written") };
-        // Its beginning, its middle or its end did not arrive. Nor was it counted.
+        // Its start, middle or end did not reach the disk, and it was not counted either.
         let third = (end - before).div_ceil(3);
         let from = before + third * lost;
         strike(folder.path(), from, &vec![0; third.min(end - from)]);
@@ -73,8 +74,8 @@ fn an_unfinished_write_costs_itself_alone() {
 }
 
 #[test]
-fn a_damaged_batch_costs_its_own_events_and_what_is_behind_it_is_said_again() {
-    // A letter of a text; the length of a row, behind which nothing can be told apart.
+fn damaged_batch_loses_only_its_events_and_later_ones_are_salvaged() {
+    // A letter of a text, and a row's length, after which the rest cannot be parsed.
     for at in [2000, 13 + 16] {
         let folder = TempDir::new().unwrap();
         filled(folder.path(), 4 * BATCH);
@@ -90,10 +91,10 @@ fn a_damaged_batch_costs_its_own_events_and_what_is_behind_it_is_said_again() {
 }
 
 #[test]
-fn of_shared_state_behind_damage_only_the_last_word_is_said_again() {
+fn only_the_winning_register_write_is_salvaged() {
     let folder = TempDir::new().unwrap();
     filled(folder.path(), BATCH);
-    // Damaged before; behind it somebody joins a room, and much later leaves it.
+    // After the damage, a user joins a room and leaves it much later.
     let mut log = Talk::of(50, 1_000_000);
     {
         let mut store = start(folder.path()).store;
@@ -112,7 +113,8 @@ fn of_shared_state_behind_damage_only_the_last_word_is_said_again() {
     assert!(matches!(state, Some(Register::Member { state: Membership::Left, .. })), "{state:?}");
 }
 
-/// Starts after the event with that word in it was damaged; and what was set aside.
+/// Corrupts the event that contains "damaged" and opens the store. Also returns the quarantined
+/// database.
 fn start_damaged(folder: &Path) -> (Begun, PathBuf) {
     let journal = fs::read(folder.join(JOURNAL)).unwrap();
     let at = journal.windows(7).position(|bytes| bytes == b"damaged").unwrap();
@@ -124,7 +126,7 @@ fn made() -> Body {
     Body::RoomCreate(RoomCreate { name: "lobby".into() })
 }
 
-/// Somebody made a room behind the damage.
+/// Sets up a room that was created after the damage.
 fn made_behind_damage(folder: &Path) -> (Begun, PathBuf) {
     filled(folder, BATCH);
     let mut log = Talk::of(50, 1_000_000);
@@ -136,7 +138,7 @@ fn made_behind_damage(folder: &Path) -> (Begun, PathBuf) {
 }
 
 #[test]
-fn who_made_a_room_is_said_again_once() {
+fn room_creation_is_salvaged_once() {
     let folder = TempDir::new().unwrap();
     let (mut begun, aside) = made_behind_damage(folder.path());
     assert_eq!(said_again(&mut begun, &aside), 1);
@@ -144,14 +146,14 @@ fn who_made_a_room_is_said_again_once() {
 }
 
 #[test]
-fn who_made_a_room_is_not_said_again_when_it_was_made_once_more() {
+fn room_creation_is_not_salvaged_if_the_room_was_recreated() {
     let folder = TempDir::new().unwrap();
     let (mut begun, aside) = made_behind_damage(folder.path());
     Talk::of(51, 2_000_000).say(&mut begun.store, made());
     assert_eq!(rest_of(&aside, &begun.store.reader(), |_| {}), Ok(0));
 }
 
-/// Events of one log from a time on, each in a commit of its own.
+/// Writes the events of one log from a start time, each in its own commit.
 struct Talk {
     log: Log,
     from_ms: u64,
@@ -183,7 +185,7 @@ impl Talk {
 }
 
 #[test]
-fn what_was_set_aside_is_kept_until_all_of_it_is_in_use() {
+fn quarantined_database_is_kept_until_it_is_recovered() {
     let folder = TempDir::new().unwrap();
     let db = folder.path().join("db");
     filled(folder.path(), BATCH);
@@ -241,7 +243,7 @@ fn a_damaged_database_of_a_later_release_waits_for_that_one() {
 }
 
 #[test]
-fn what_tables_have_behind_an_unreadable_block_is_found() {
+fn events_after_an_unreadable_table_block_are_salvaged() {
     let folder = TempDir::new().unwrap();
     let all = filled_more(folder.path());
     let tables = folder.path().join("db/keyspaces/1/tables");

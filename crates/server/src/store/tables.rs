@@ -1,4 +1,4 @@
-//! The database: six keyspaces, their memory bounds, and its errors in our words.
+//! The database: six keyspaces, their memory bounds, and the mapping of its errors.
 
 use std::panic::resume_unwind;
 use std::path::Path;
@@ -19,24 +19,23 @@ const CACHE_BYTES: u64 = 8 * MIB;
 const JOURNAL_BYTES: u64 = 128 * MIB;
 /// Threads for flushing and compaction. There is one, because with two, one spins while the other compacts.
 const WORKERS: usize = 1;
-/// How much less urgent that thread is than everything else, as `nice` counts. So people who wait for a message do not
-/// wait for it.
+/// The `nice` value of that thread, so that compaction does not delay messages.
 const WORKERS_NICE: i32 = 10;
-/// Tables are cut at this size. A compaction rewrites as much of a level as the new rows lie between.
-/// Our rows come in order, or at a few places of an order: with small tables most is not touched
-/// again. (With the database's 64 MiB a store of a million messages was rewritten with every fourth
-/// full memtable.)
+/// The target table size. A compaction rewrites the part of a level that the new rows overlap. Our
+/// rows arrive in order, or at a few points, so with small tables most data is never rewritten.
+/// (With the default of 64 MiB, a store of a million messages was rewritten on every fourth
+/// memtable flush.)
 const TABLE_BYTES: u64 = 4 * MIB;
 /// The first level is merged into the next when it has this many tables: with eight a message costs 8 %
 /// less than with four, and a fifth fewer bytes are written.
 const FIRST_LEVEL_TABLES: u8 = 8;
-/// Memtables of neighbouring servers in the configuration differ by one part in this many. All hold the same messages,
-/// so with equal ones all would tidy up at the same moment, and a message that needs a majority of the disks would wait
-/// for it. A database keeps the sizes it was made with.
+/// The memtable sizes of neighbouring servers in the configuration differ by one part in this many.
+/// All servers hold the same messages, so with equal sizes they would compact at the same time and
+/// delay messages that need a majority. A database keeps the sizes that it was created with.
 const TURNS: u64 = 4;
 const MIB: u64 = 1024 * 1024;
 
-/// What a write is told after a thread of the database failed.
+/// The error of a write after a database thread failed.
 const POISONED: &str = "an earlier write failed";
 
 /// An open database.
@@ -50,15 +49,15 @@ pub(crate) struct Tables {
     pub(super) mid: Keyspace,
     /// Registers.
     pub(super) reg: Keyspace,
-    /// key → register: writes that lost and are not erased yet.
+    /// key → register: superseded writes that are not erased yet.
     pub(super) lost: Keyspace,
-    /// Heads of logs, sums of rooms, other servers' disks, holders of slots, the runs.
+    /// Log heads, room sums, other servers' progress, the identities of server names, and runs.
     pub(super) meta: Keyspace,
 }
 
 impl Tables {
-    /// Opens the database in that folder, or makes one; its journals are cut. `turn` is the server's place among those
-    /// that hold the same.
+    /// Opens or creates the database in this folder. Its journals must already be checked. `turn`
+    /// is the server's index among the replicas.
     pub(super) fn open(folder: &Path, turn: usize) -> Result<Self, StoreError> {
         contents::check(folder)?;
         version::check(folder)?;
@@ -87,7 +86,7 @@ impl Tables {
         let held = self.meta.get(tag::FORMAT).map_err(store_error)?;
         let held = held.as_deref().map(|format| format.try_into().map(u32::from_be_bytes));
         match held {
-            // All of the one before is read as well. It stays so until a run begins.
+            // The previous format is fully readable, and is only upgraded when a run starts.
             Some(Ok(held)) if (FORMAT_BEFORE..=SERVER_MINOR.into()).contains(&held) => Ok(()),
             None => {
                 let mut batch = self.db.batch().durability(Some(fjall::PersistMode::SyncData));
@@ -103,18 +102,18 @@ impl Tables {
     }
 }
 
-/// Opens the database from a thread of its own: what it starts is as urgent as who starts it.
+/// Opens the database on a separate thread, because its workers inherit that thread's priority.
 fn open_database(folder: &Path) -> Result<Database, StoreError> {
     let open = || {
-        // Without it tidying up is as urgent as the rest, and all else is as it is.
+        // If this fails, compaction just runs at normal priority.
         let _ = rustix::process::nice(WORKERS_NICE);
         Database::builder(folder)
             .cache_size(CACHE_BYTES)
             .max_journaling_size(JOURNAL_BYTES)
             .worker_threads(WORKERS)
             .manual_journal_persist(true)
-            // The database checks a packed row by packing it again: another version of the packer and
-            // what is sound would be taken for damage.
+            // The database verifies a compressed row by compressing it again, so another compressor
+            // version would make healthy data look damaged.
             .journal_compression(CompressionType::None)
             .open()
             .map_err(store_error)
@@ -122,7 +121,7 @@ fn open_database(folder: &Path) -> Result<Database, StoreError> {
     thread::scope(|scope| scope.spawn(open).join()).unwrap_or_else(|panic| resume_unwind(panic))
 }
 
-/// The database's error, told apart by who is at fault: the disk, or what is on it.
+/// Classifies a database error as an I/O failure or as damage.
 pub(super) fn store_error(error: fjall::Error) -> StoreError {
     match error {
         fjall::Error::Io(error) | fjall::Error::Storage(fjall::LsmError::Io(error)) => {
@@ -130,8 +129,8 @@ pub(super) fn store_error(error: fjall::Error) -> StoreError {
                 AlreadyExists, InvalidData, InvalidInput, NotFound, UnexpectedEof,
             };
             match error.kind() {
-                // A file that another one names is gone or cut short; or the one that says that
-                // there is a database is gone, and a new one is begun where the old one lies.
+                // A referenced file is missing or truncated, or the database's marker file is
+                // missing and a new database is being created over the old one.
                 NotFound | UnexpectedEof | InvalidData | InvalidInput | AlreadyExists => {
                     StoreError::Corrupt(error.to_string())
                 }

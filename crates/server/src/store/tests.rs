@@ -1,4 +1,5 @@
-//! The database against the disk in memory that simulations have: only the core's rules are in both.
+//! Compares the database with the in-memory disk of the simulations. They share only the core's
+//! rules.
 
 use std::fs;
 
@@ -17,8 +18,8 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// An event before it has its place in a log. Few rooms, people, ids and stamps: collisions are
-/// what is tested.
+/// An event without its log position. There are few rooms, users, IDs and timestamps, to provoke
+/// collisions.
 #[derive(Clone, Debug)]
 struct Draft {
     log: u128,
@@ -59,12 +60,13 @@ fn log(n: u128) -> Log {
     Log::of(Origin::new(n))
 }
 
-/// The first four are of the first millisecond, below any floor; the others are of our time.
+/// The first four IDs are from the first millisecond, below any retention cutoff; the others are
+/// recent.
 fn mid(n: u128) -> Mid {
     if n < 4 { Mid::new(n) } else { Mid::at(1_700_000_000_000 + n as u64, n) }
 }
 
-/// Batches of events whose logs have no holes and whose stamps rise within a log.
+/// Builds batches whose logs have no gaps and whose timestamps increase within a log.
 fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
     let mut heads: BTreeMap<u128, (u64, u64)> = BTreeMap::new();
     let event = |draft: &Draft| {
@@ -95,7 +97,7 @@ fn batches(drafts: &[DraftBatch]) -> Vec<Batch> {
         entries: entries.by_ref().take(draft.events.len()).collect(),
         disks: draft.disks.iter().map(|(s, l, n)| (ServerId::new(*s), log(*l), *n)).collect(),
         slots: draft.slot.iter().map(|(slot, server)| holder(*slot, *server)).collect(),
-        // Small message ids are of the first millisecond: below any floor.
+        // Small message IDs are from the first millisecond, below any retention cutoff.
         floors: Arc::new([(RoomId::new(0), 1)].into()),
         sweep: draft.slot.map(|_| None),
         tidy: draft.slot.map(|(slot, _)| Tidy {
@@ -160,8 +162,8 @@ fn queries() -> Vec<Query> {
     queries
 }
 
-/// What the disk in memory says. A piece of a log ends there with the event that passes the bytes asked
-/// for, in the database before it.
+/// Returns the in-memory disk's answer. It includes the event that exceeds the byte limit, whereas
+/// the database stops before it.
 fn expected(memory: &Disk, query: &Query) -> Rows {
     match (memory.read(query), query) {
         (Rows::Events(mut events), Query::Events { bytes_max, .. }) => {
@@ -206,7 +208,7 @@ proptest! {
     }
 }
 
-/// What a client with that cursor is told of the logs 1 and 2.
+/// Returns the keys that a client with this cursor receives from logs 1 and 2.
 fn told(store: &FjallStore, cursor: &[(u128, u64)]) -> Vec<Key> {
     let cursor: Vector = cursor.iter().map(|(n, upto)| (log(*n), *upto)).collect();
     let within = Arc::new([(log(1), 1), (log(2), 1)].into_iter().collect());
@@ -217,13 +219,14 @@ fn told(store: &FjallStore, cursor: &[(u128, u64)]) -> Vec<Key> {
 }
 
 #[test]
-fn a_client_is_not_told_a_message_that_it_has_under_another_key() {
+fn client_does_not_get_a_message_it_has_under_another_key() {
     let one = |log, stamp_gap| DraftBatch {
         events: vec![Draft { log, stamp_gap, room: 0, actor: 1, mid: 7, kind: 5 }],
         disks: Vec::new(),
         slot: None,
     };
-    // Said at 1, cut off then, and said again at 2; either may come here first.
+    // Sent to server 1, which was then partitioned, and resent to server 2. Either may arrive
+    // first.
     let (first, again) = (one(1, 1), one(2, 5));
     for order in [[first.clone(), again.clone()], [again, first]] {
         let folder = TempDir::new().unwrap();
@@ -280,7 +283,7 @@ fn a_disk_named_and_forgotten_in_one_batch_is_forgotten() {
 }
 
 #[test]
-fn what_other_servers_spoke_is_known_until_an_older_program_runs_here() {
+fn peer_versions_are_forgotten_after_an_older_program_ran() {
     let folder = TempDir::new().unwrap();
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
     store.begin_run(Origin::new(1)).unwrap();
@@ -288,7 +291,7 @@ fn what_other_servers_spoke_is_known_until_an_older_program_runs_here() {
     let spoke = |store: &mut FjallStore| store.load().unwrap().slots[0].minor;
     store.begin_run(Origin::new(2)).unwrap();
     assert_eq!(spoke(&mut store), Some(3));
-    // It writes no version of its own, and notes none.
+    // An older program records neither its own version nor those of others.
     let older = postcard::to_allocvec::<RunRow>(&(Origin::new(3), None)).unwrap();
     store.put_run(&older).unwrap();
     store.begin_run(Origin::new(4)).unwrap();
@@ -314,7 +317,7 @@ fn a_torn_tail_costs_whole_batches_and_nothing_before_them() {
     let end = whole.iter().rposition(|byte| *byte != 0).unwrap() + 1;
     for cut in [end - 1, end - 100, end - 300, end - 700] {
         fs::write(&journal, &whole[..cut]).unwrap();
-        // The second witness may be behind after a power cut.
+        // The high-water mark may be behind after a power cut.
         fs::remove_file(folder.path().join("db.high")).unwrap();
         let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
         let held = store.load().unwrap();
@@ -327,7 +330,7 @@ fn a_torn_tail_costs_whole_batches_and_nothing_before_them() {
 }
 
 #[test]
-fn a_row_that_does_not_parse_is_told_in_words() {
+fn unparsable_row_has_a_descriptive_error() {
     let folder = TempDir::new().unwrap();
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
     store.commit(&some_batches(1)[0]).unwrap();
@@ -368,7 +371,7 @@ fn a_database_with_a_row_for_each_event_is_read_and_then_kept_from_older_version
 }
 
 #[test]
-fn the_first_change_of_a_feature_keeps_older_versions_away_and_a_new_run_leaves_it_so() {
+fn first_feature_change_raises_the_format_permanently() {
     let folder = TempDir::new().unwrap();
     let open = || FjallStore::open(&folder.path().join("db")).unwrap();
     let format = |store: &FjallStore| {
@@ -465,7 +468,7 @@ fn filled(folder: &Path, turn: usize) -> FjallStore {
 }
 
 #[test]
-fn servers_that_hold_the_same_write_out_their_memory_at_different_moments() {
+fn replicas_flush_their_memtables_at_different_times() {
     let folder = TempDir::new().unwrap();
     let tables = |store: &FjallStore| {
         with_tables(&store.shared, |tables| Ok(tables.log.table_count())).unwrap()
@@ -480,7 +483,7 @@ fn servers_that_hold_the_same_write_out_their_memory_at_different_moments() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn tidying_up_is_less_urgent_than_what_people_wait_for() {
+fn compaction_runs_at_a_lower_priority() {
     let folder = TempDir::new().unwrap();
     let _store = FjallStore::open(&folder.path().join("db")).unwrap();
     let mut found = Vec::new();
@@ -501,7 +504,7 @@ fn tidying_up_is_less_urgent_than_what_people_wait_for() {
     assert_eq!(rustix::process::getpriority_process(None).unwrap(), 0, "the rest is as it was");
 }
 
-/// What a write would have done that failed.
+/// An empty failed write.
 fn unsure() -> Unsure {
     let done = Committed { outcomes: Vec::new(), sums: Vec::new(), swept: None, tidied: None };
     Unsure { heads: BTreeMap::new(), rows: Vec::new(), done }
@@ -527,7 +530,7 @@ fn after_an_fsync_that_failed_nothing_more_is_written_before_the_next_run() {
 }
 
 #[test]
-fn tidying_up_that_fails_again_though_there_is_room_is_damage_and_without_room_is_not() {
+fn repeated_compaction_failure_is_damage_only_with_free_space() {
     let folder = TempDir::new().unwrap();
     let mut store = FjallStore::open(&folder.path().join("db")).unwrap();
     let fail = |store: &mut FjallStore| store.failed(fjall::Error::Poisoned, unsure());

@@ -22,7 +22,7 @@ use xxhash_rust::xxh3::xxh3_128;
 
 /// The format of the database's files that this version reads.
 const FORMAT: u8 = 3;
-/// The file that says which format they have, behind [`MAGIC`].
+/// The file that holds the format number, after [`MAGIC`].
 const MARKER: &str = "version";
 const MAGIC: &[u8] = b"FJL";
 const CURRENT: &str = "current";
@@ -30,10 +30,10 @@ const CURRENT: &str = "current";
 pub(super) const KEYSPACES: &str = "keyspaces";
 const XXH3: u8 = 0;
 
-/// Looks at the newest version of each keyspace in the database's folder.
+/// Checks the latest version file of each keyspace in the database's folder.
 ///
 /// # Errors
-/// One is not as it was written, or another version of the database wrote it.
+/// One fails its checksum, or another version of the database wrote it.
 pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
     if let Some(format) = other_format(folder) {
         return Err(StoreError::Unusable(format!(
@@ -41,7 +41,7 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
              version of chatty-server that wrote them"
         )));
     }
-    // What cannot be listed or read is the database's to complain of, in its own words.
+    // The database itself reports files that cannot be listed or read.
     for keyspace in fs::read_dir(folder.join(KEYSPACES)).into_iter().flatten().flatten() {
         let Some((number, checksum)) = current(&keyspace.path()) else { continue };
         let path = keyspace.path().join(format!("v{number}"));
@@ -53,7 +53,7 @@ pub(super) fn check(folder: &Path) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// The format of the database's files, if it is another one by all that says so.
+/// Returns the format of the database's files if all of them indicate a different one.
 fn other_format(folder: &Path) -> Option<u8> {
     let marker = fs::read(folder.join(MARKER)).ok()?;
     let [format] = marker.strip_prefix(MAGIC)? else { return None };
@@ -63,7 +63,7 @@ fn other_format(folder: &Path) -> Option<u8> {
     };
     let keyspaces = fs::read_dir(folder.join(KEYSPACES)).ok()?.flatten().filter_map(newest);
     let keyspaces: Vec<u8> = keyspaces.collect();
-    // Without any, a power cut ended the making of the database.
+    // If there are none, a power cut interrupted the creation of the database.
     let is_other = !keyspaces.is_empty() && !keyspaces.contains(&FORMAT);
     (*format != FORMAT && is_other).then_some(*format)
 }

@@ -1,5 +1,5 @@
-//! The primitive look-ups, over one snapshot of the database: a reader sees whole batches only,
-//! and never waits for the writer.
+//! The primitive lookups, on one snapshot of the database. A reader sees only whole batches, and
+//! never waits for the writer.
 
 use std::cell::RefCell;
 use std::iter;
@@ -24,17 +24,17 @@ use super::tables::{Tables, store_error};
 pub(super) struct Frozen<'a> {
     tables: &'a Tables,
     at: Snapshot,
-    /// Only for the writer: it alone knows all that was written.
+    /// Only set for the writer, which alone knows everything that was written.
     newest: Option<&'a RefCell<Newest>>,
 }
 
 impl<'a> Frozen<'a> {
-    /// As it is now.
+    /// Takes a snapshot.
     pub(super) fn now(tables: &'a Tables) -> Self {
         Self { tables, at: tables.db.snapshot(), newest: None }
     }
 
-    /// The same for the writer: what it looks for it is about to write.
+    /// Takes a snapshot for the writer, which is about to write the identities that it looks up.
     pub(super) fn for_writing(tables: &'a Tables, newest: &'a RefCell<Newest>) -> Self {
         Self { newest: Some(newest), ..Self::now(tables) }
     }

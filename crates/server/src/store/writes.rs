@@ -1,7 +1,8 @@
-//! The rows of one batch on their way to the database.
+//! Collects the rows of one batch and commits them.
 //!
-//! fjall gives all writes of a batch one sequence number, so a key may be in it only once. A place
-//! that comes and goes in one batch, or a disk that is named and forgotten, is settled here first.
+//! fjall gives all writes of a batch one sequence number, so each key may occur only once.
+//! Conflicts are resolved here first, such as a timeline position that is added and removed in the
+//! same batch.
 
 use std::collections::BTreeMap;
 
@@ -23,15 +24,15 @@ pub(super) struct Writes<'a> {
     tables: &'a Tables,
     /// The last row of each log, and the number of its first event.
     last: BTreeMap<Log, (u64, Chunk)>,
-    /// Rows of logs of which an event is replaced, by the first.
+    /// Log rows in which an event is replaced, keyed by their first event.
     changed: BTreeMap<(Log, u64), Vec<Entry>>,
     /// Rows that the plan names once.
     once: OwnedWriteBatch,
     /// Identities of messages and their keys.
     mids: Vec<([u8; 48], Vec<u8>)>,
-    /// Places: there, or gone.
+    /// Timeline positions to add or remove.
     places: BTreeMap<[u8; 48], Change>,
-    /// Rows of `meta`; `None`: gone.
+    /// Rows of `meta`; `None` deletes the row.
     meta: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
 }
 
@@ -41,7 +42,7 @@ enum Change {
 }
 
 impl<'a> Writes<'a> {
-    /// Nothing yet, with room for this many rows.
+    /// Creates an empty batch with capacity for this many rows.
     pub(super) fn new(tables: &'a Tables, rows: usize) -> Self {
         let once = OwnedWriteBatch::with_capacity(tables.db.clone(), rows);
         Self {
@@ -112,7 +113,7 @@ impl<'a> Writes<'a> {
         }
     }
 
-    /// Puts an event in the place of the one that the disk has under its number.
+    /// Replaces the stored event that has the same number.
     fn replace(&mut self, entry: &Entry) -> Result<(), StoreError> {
         let (log, seq) = (entry.log, entry.event.seq);
         let is_held = |entry: &&mut Entry| entry.log == log && entry.event.seq == seq;
@@ -134,9 +135,9 @@ impl<'a> Writes<'a> {
         self.put(log_key(head.log), log_value(head).to_vec());
     }
 
-    /// The data has this format from now on, unless it has a newer one.
+    /// Raises the data's format to at least this number.
     fn raise_format(&mut self, format: u32) -> Result<(), StoreError> {
-        // Numbers of one width sort as their bytes do.
+        // Big-endian numbers of equal width sort like their bytes.
         let format = format.to_be_bytes();
         let held = self.tables.meta.get(tag::FORMAT).map_err(store_error)?;
         let raised = self.meta.get(tag::FORMAT).and_then(Option::as_deref);
@@ -166,7 +167,7 @@ impl<'a> Writes<'a> {
     /// Writes everything in one journal record and waits until the disk has it.
     pub(super) fn commit(self) -> fjall::Result<()> {
         let Self { tables, last, changed, mut once, mut mids, places, meta } = self;
-        // In the order of the table: neighbours are written one after the other.
+        // Insert in key order, so that neighbours are written together.
         mids.sort_unstable_by_key(|(key, _)| *key);
         for (key, keys) in mids {
             once.insert(&tables.mid, key, keys);

@@ -1,4 +1,4 @@
-//! What the servers of a cluster say of themselves: asked as any client may, with what `chatty status` asks.
+//! Queries the status of a cluster's servers as an ordinary client, like `chatty status`.
 
 use std::time::Duration;
 
@@ -13,17 +13,17 @@ use crate::init::Cluster;
 
 /// Time for a server to answer.
 const ANSWER_LIMIT: Duration = Duration::from_millis(2500);
-/// Time for the servers to hear that nobody asks any more.
+/// How long the servers have to receive the close.
 const GOODBYE: Duration = Duration::from_millis(50);
-/// A busy server is asked again no sooner, in milliseconds.
+/// The minimum retry delay for a busy server, in milliseconds.
 const AGAIN_MS: u32 = 50;
 
-/// How a server is.
+/// The status of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Seen {
-    /// What it can do now.
+    /// Its current state.
     pub(super) state: ServerState,
-    /// To how many others it is linked.
+    /// The number of servers that it is linked to.
     pub(super) linked: usize,
 }
 
@@ -67,7 +67,7 @@ async fn ask_all(cluster: &Cluster) -> Result<Vec<Option<Seen>>, UpError> {
         seen.push(answer.await.ok().flatten());
     }
     endpoint.close("");
-    // Whoever does not hear it finds out by itself.
+    // Servers that miss the close will time out.
     let _ = endpoint.wait_idle(GOODBYE).await;
     Ok(seen)
 }
@@ -85,7 +85,7 @@ async fn ask(endpoint: &Endpoint, trust: &Trust, addr: &str) -> Option<Seen> {
         let wait_ms = loop {
             let frame = reader.next().await.ok()??;
             match Item::decode(frame.kind, &frame.body) {
-                // Its rooms may come in more parts; each part has all the rest.
+                // The rooms may come in several parts, but each part has all other fields.
                 Ok(Item::Status(status)) => return Some(Seen::of(&status)),
                 Ok(Item::Refused(refused)) => break refused.retry_ms,
                 _ => {}
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cluster_is_whole_when_every_server_is_ready_and_linked_to_all_others() {
+    fn cluster_is_ready_when_all_servers_are_ready_and_linked() {
         let seen = |state, linked| Some(Seen { state, linked });
         let ready = seen(ServerState::Ready, 2);
         assert!(is_whole(&[ready, ready, ready]));

@@ -1,4 +1,4 @@
-//! Why a cluster on this machine is not up, or not down.
+//! The errors of `up` and `down`.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,26 +9,26 @@ use crate::config::ConfigError;
 use crate::files::FileError;
 use crate::init::InitError;
 
-/// The first of ports that are free, as it is typed.
+/// Formats the suggested `--port` value.
 fn first(free: Option<u16>) -> String {
     free.map_or_else(|| "BASE".to_owned(), |port| port.to_string())
 }
 
-/// Why `up` or `down` did not do all of it.
+/// Why `up` or `down` failed.
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
-    /// Nobody says where this user's files are.
+    /// The environment names no home folder.
     #[error("there is no folder for the cluster: set HOME or XDG_DATA_HOME, or pass --dir DIR")]
     NoHome,
     /// The cluster's folder cannot be made.
     #[error("{0}; choose another folder with --dir")]
     Folder(FileError),
-    /// Somebody else has a port that a new cluster would have. Nothing was made.
+    /// A port of the new cluster is in use. Nothing was created.
     #[error("127.0.0.1:{port} is in use by another program; choose other ports with --port {}", first(*free))]
     PortTaken {
         /// The port.
         port: u16,
-        /// From here on there are enough free ones.
+        /// The start of a range of free ports.
         free: Option<u16>,
     },
     /// The cluster has a server on another machine.
@@ -37,50 +37,51 @@ pub enum UpError {
          --config FILE"
     )]
     Elsewhere {
-        /// Which server.
+        /// The server.
         name: Slot,
-        /// Where it is.
+        /// Its address.
         addr: String,
     },
     /// The cluster cannot be made or read.
     #[error(transparent)]
     Init(#[from] InitError),
-    /// A server's configuration.
+    /// A server's configuration is invalid.
     #[error(transparent)]
     Config(#[from] ConfigError),
     /// A file cannot be used.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The system gives no socket or timer to ask the servers with.
+    /// A socket or timer for querying the servers could not be created.
     #[error("cannot query the servers' status: {0}")]
     Ask(String),
-    /// A server runs for somebody else.
+    /// A server belongs to another user.
     #[error("cannot signal {name} (process {pid}): {source}; run this as the user who started it")]
     Signal {
-        /// Which server.
+        /// The server.
         name: String,
         /// Its process.
         pid: i32,
-        /// What the system says.
+        /// The system error.
         source: io::Error,
     },
-    /// It was killed, and is still there.
+    /// A server was killed but has not exited.
     #[error("{name} (process {pid}) did not exit; is it blocked on disk I/O?")]
     DoesNotEnd {
-        /// Which server.
+        /// The server.
         name: String,
         /// Its process.
         pid: i32,
     },
-    /// A server that was to start alone does not answer. If it has ended, that was told before.
+    /// A server that was started individually does not respond. If it exited, that was already
+    /// reported.
     #[error("{name} does not respond; see {}", log.display())]
     Silent {
-        /// Which server.
+        /// The server.
         name: Slot,
         /// Its log.
         log: PathBuf,
     },
-    /// A server does not run or is not linked; which one was told before.
+    /// A server is not running or not linked. Which one was already reported.
     #[error("the cluster is not fully up; see {}/NAME/log", servers.display())]
     NotWhole {
         /// The folder of the servers' folders.

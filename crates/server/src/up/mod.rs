@@ -1,15 +1,14 @@
-//! `chatty-server up` and `down`: a whole cluster on this machine, for whoever tries chatty or has one
-//! machine.
+//! `chatty-server up` and `down`: a whole cluster on one machine.
 //!
-//! Its servers are ordinary processes that go on when the terminal is closed. No list of them is kept: a
-//! server is found by its configuration file, which its command line names (`process`). So both commands
-//! may be repeated, run beside each other, and meet servers that were started by hand.
+//! Its servers are ordinary processes that outlive the terminal. There is no list of them: a server
+//! is found by the configuration file on its command line. So both commands can be repeated, can
+//! run concurrently, and also find servers that were started by hand.
 //!
-//! - `place.rs`: the folder and the ports
-//! - `server.rs`: one server, found or started
+//! - `location.rs`: the folder and the ports
+//! - `server.rs`: finding or starting one server
 //! - `process.rs`: its process
-//! - `ask.rs`: what the servers say of themselves
-//! - `told.rs`: what a person reads
+//! - `status.rs`: querying the servers
+//! - `output.rs`: what is printed
 
 mod ask;
 mod error;
@@ -39,11 +38,11 @@ use server::Server;
 
 /// Time for all servers to start and to link to each other.
 const LINK_LIMIT: Duration = Duration::from_secs(60);
-/// After this long without a word, people wonder what it does.
+/// A progress message is printed after waiting this long.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// Time for a server to stop. After that it is killed.
 const STOP_LIMIT: Duration = Duration::from_secs(10);
-/// Time between two looks at what is waited for.
+/// The polling interval while waiting.
 const LOOK: Duration = Duration::from_millis(20);
 
 /// Makes the cluster on first use, starts what is not running, waits until all servers are linked to each
@@ -71,19 +70,19 @@ pub fn up(
     }
     let said =
         say(format!("{table}\n{}\n\n{}", cluster.url(), told::next(&cluster, dir).trim_end()));
-    // Not on standard output: what goes through a pipe may stay somewhere.
+    // The link is secret, and piped standard output may be stored somewhere.
     cluster.tell_owner_link(&mut io::stderr());
     Ok(said?)
 }
 
-/// Starts these servers alone, of a cluster that is there, and returns when they answer: linked or not, since
-/// the others may be away. Whoever names one says that it is on this machine.
+/// Starts only these servers of an existing cluster, and returns when they respond. It does not
+/// wait for links, since the others may be down. Named servers are assumed to be local.
 ///
 /// # Errors
-/// See [`UpError`]. Those that did start go on.
+/// See [`UpError`]. Servers that did start keep running.
 pub fn up_only(names: &[String], dir: Option<&Path>) -> Result<(), UpError> {
     let dir = place::folder(dir)?;
-    // One spelling, since processes are found by it. If nothing is there, `open` says so.
+    // Canonicalize, since processes are found by this path. `open` reports a missing folder.
     let mut cluster = init::open(&dir.canonicalize().unwrap_or(dir))?;
     let named = names.iter().map(|name| cluster.server(name).cloned());
     cluster.servers = named.collect::<Result<Vec<_>, _>>()?;
@@ -102,17 +101,18 @@ pub fn folder(dir: Option<&Path>) -> Result<PathBuf, UpError> {
     place::folder(dir)
 }
 
-/// Whether nobody has made a cluster there.
+/// Whether the folder has no cluster yet.
 ///
 /// # Errors
-/// This user may not know: then it is somebody else's.
+/// This user cannot check, so the folder belongs to someone else.
 fn is_new(dir: &Path) -> Result<bool, UpError> {
     let layout = Layout::of(dir);
     let is_there = |file: PathBuf| files::is_there(&file).map_err(UpError::Folder);
     Ok(!is_there(layout.record())? && !is_there(layout.client())?)
 }
 
-/// The cluster in the folder. A new one is made only if its ports are free: it keeps them for good.
+/// Opens or creates the cluster in the folder. A new one is created only if its ports are free,
+/// because they are permanent.
 fn make(
     dir: &Path,
     count: Option<u16>,
@@ -128,9 +128,9 @@ fn make(
     }
     let wanted = Wanted { count, base_port, named: Vec::new() };
     let cluster = as_owner_of(dir, || -> Result<Cluster, UpError> {
-        // Its secrets are kept by folders of their own; the rest is for everybody who talks.
+        // Secrets are protected by their own folders; clients need to read the rest.
         files::make_folder(dir, Readable::ByAll).map_err(UpError::Folder)?;
-        // One spelling, since processes are found by it.
+        // Canonicalize, since processes are found by this path.
         let dir = dir.canonicalize().map_err(FileError::new(dir, "resolving"))?;
         let _turn = server::turn(&dir, File::open(&dir))?;
         Ok(init::init_with(&dir, &wanted, Setup { guests, starts_here: true })?)
@@ -141,8 +141,8 @@ fn make(
     Ok(cluster)
 }
 
-/// Starts the servers that do not run. Waits until what all say of themselves is enough, or one of them cannot
-/// start, or it takes too long. Gives what they said last.
+/// Starts the servers that are not running. Waits until their status satisfies `is_enough`, one
+/// fails to start, or the timeout passes. Returns the last status.
 fn start(
     cluster: &Cluster,
     until: &str,
@@ -196,7 +196,7 @@ pub fn down(dir: Option<&Path>) -> Result<(), UpError> {
     }
     for (name, process) in &running {
         process.signal(name, Signal::TERM)?;
-        // A paused one hears it when it goes on.
+        // A paused process only handles the signal once it continues.
         process.signal(name, Signal::CONT)?;
     }
     for (name, process) in &running {

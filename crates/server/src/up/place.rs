@@ -1,4 +1,4 @@
-//! Where a cluster on this machine is: its folder and its ports.
+//! Chooses the folder and checks the ports of a local cluster.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, ToSocketAddrs as _, UdpSocket};
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::UpError;
 use crate::init::Layout;
 
-/// How often free ports are looked for, and how far apart.
+/// How many alternative port ranges are tried, and their spacing.
 const TRIES: u16 = 100;
 const APART: u16 = 10;
 
@@ -29,7 +29,7 @@ pub(super) fn folder(named: Option<&Path>) -> Result<PathBuf, UpError> {
     data.map(|data| data.join("chatty")).ok_or(UpError::NoHome)
 }
 
-/// Whether a new cluster can have these ports, for packets and for its page.
+/// Checks that these UDP and TCP ports are free for a new cluster.
 ///
 /// # Errors
 /// [`UpError::PortTaken`].
@@ -40,13 +40,13 @@ pub(super) fn check_ports(first: u16, count: u16) -> Result<(), UpError> {
     Err(UpError::PortTaken { port, free })
 }
 
-/// The first of these ports that somebody has.
+/// Returns the first of these ports that is in use.
 fn taken(first: u16, count: u16) -> Option<u16> {
     let mut ports = (0..count).filter_map(|n| first.checked_add(n));
     ports.find(|port| is_taken(SocketAddr::from((Ipv4Addr::LOCALHOST, *port))))
 }
 
-/// Whether somebody has the port there, for packets or for connections.
+/// Whether the UDP or TCP port is in use.
 pub(super) fn is_taken(address: SocketAddr) -> bool {
     let in_use = |error: io::Error| error.kind() == io::ErrorKind::AddrInUse;
     UdpSocket::bind(address).is_err_and(in_use) || TcpListener::bind(address).is_err_and(in_use)
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_that_somebody_has_is_named_with_others_that_are_free() {
+    fn taken_port_is_reported_with_a_free_alternative() {
         let taken = UdpSocket::bind("127.0.0.1:0").unwrap();
         let port = taken.local_addr().unwrap().port();
         let Err(UpError::PortTaken { port: named, free }) = check_ports(port, 1) else {
@@ -77,9 +77,9 @@ mod tests {
     }
 
     #[test]
-    fn only_addresses_of_this_machine_are_here() {
+    fn only_bindable_addresses_are_local() {
         assert!(is_here("127.0.0.1:7400"));
-        // Of a network that is only written about (RFC 5737).
+        // A documentation address (RFC 5737).
         assert!(!is_here("192.0.2.1:7400"));
         assert!(!is_here("nowhere"));
     }

@@ -1,5 +1,5 @@
-//! The process of a server, found by its command line, which names its configuration file. A file with
-//! its number would mislead after a crash, and say nothing of a server that was started by hand.
+//! Finds a server's process by the configuration file on its command line. A PID file would be
+//! stale after a crash, and would miss servers that were started by hand.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -12,7 +12,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use super::{LOOK, UpError};
 
-/// A process. Its start tells it from a later one with the same number.
+/// A process. Its start time distinguishes it from a later one with the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Process {
     pid: Pid,
@@ -28,7 +28,7 @@ impl Process {
         Some(Self { pid, started: Stat::of(pid)?.started })
     }
 
-    /// Its number.
+    /// Returns its process ID.
     pub(super) fn number(self) -> i32 {
         self.pid.as_raw_pid()
     }
@@ -38,8 +38,8 @@ impl Process {
         Stat::of(self.pid).is_some_and(|stat| matches!(stat.state, 'T' | 't'))
     }
 
-    /// Whether nothing of it is left. A killed process loses its command line first, and its port and its
-    /// files with its last thread.
+    /// Whether it has fully exited. A killed process loses its command line first, but holds its
+    /// port and files until its last thread ends.
     pub(super) fn has_ended(self) -> bool {
         let Some(stat) = Stat::of(self.pid) else { return true };
         let threads =
@@ -47,7 +47,7 @@ impl Process {
         stat.started != self.started || (matches!(stat.state, 'Z' | 'X') && threads() <= 1)
     }
 
-    /// Waits for its end. Whether it came in time.
+    /// Waits for it to exit, and returns whether it did in time.
     pub(super) fn ends_within(self, limit: Duration) -> bool {
         let until = Instant::now() + limit;
         while !self.has_ended() {
@@ -82,7 +82,7 @@ impl Process {
 struct Stat {
     /// A letter: `R`, `S`, `T`, …
     state: char,
-    /// Clock ticks after the start of the machine.
+    /// Its start time, in clock ticks since boot.
     started: u64,
 }
 
@@ -92,7 +92,7 @@ impl Stat {
     }
 
     fn parse(line: &str) -> Option<Self> {
-        // The program's name, in brackets, may hold blanks and brackets.
+        // The program's name, in parentheses, may contain spaces and parentheses.
         let (_, rest) = line.rsplit_once(") ")?;
         let mut fields = rest.split(' ');
         let state = fields.next()?.chars().next()?;
@@ -104,7 +104,7 @@ impl Stat {
 fn runs(pid: Pid, config: &Path) -> bool {
     let line = fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     let Some(named) = config_of(&line) else { return false };
-    // A relative path begins where the process stands, which only its user may read.
+    // A relative path starts at the process's working directory, which only its user can read.
     let stands = fs::read_link(format!("/proc/{pid}/cwd")).unwrap_or_default();
     let named = stands.join(named);
     let is_same = || Some(named.canonicalize().ok()? == config.canonicalize().ok()?);
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_known_by_the_configuration_on_its_command_line() {
+    fn server_is_recognized_by_its_config_argument() {
         let config = |line: &str| {
             let line = line.replace(' ', "\0") + "\0";
             config_of(line.as_bytes()).map(Path::to_owned)
@@ -147,14 +147,14 @@ mod tests {
     }
 
     #[test]
-    fn the_state_and_the_start_are_read_whatever_the_program_is_called() {
+    fn stat_is_parsed_with_any_program_name() {
         let line = "7 (a) S (b) T 1 7 7 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 4711 0 0\n";
         let stat = Stat::parse(line).unwrap();
         assert_eq!((stat.state, stat.started), ('T', 4711));
     }
 
     #[test]
-    fn a_killed_process_has_ended_also_while_nobody_asks_for_its_end() {
+    fn killed_process_counts_as_ended_before_it_is_reaped() {
         let mut child = std::process::Command::new("sleep").arg("600").spawn().unwrap();
         let pid = Pid::from_child(&child);
         let process = Process { pid, started: Stat::of(pid).unwrap().started };

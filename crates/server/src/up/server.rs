@@ -22,11 +22,11 @@ use crate::say::tell;
 
 /// A server's log, in its folder.
 pub(super) const LOG: &str = "log";
-/// A longer log is put aside at the next start.
+/// A longer log is rotated at the next start.
 const LOG_BYTES_MAX: u64 = 32 * 1024 * 1024;
 /// How many lines of its log are shown if a server does not start.
 const LOG_LINES: usize = 5;
-/// If a port is taken for longer than this, it is not by a dying server.
+/// A port that stays in use for longer than this is not held by an exiting server.
 const PORT_LIMIT: Duration = Duration::from_millis(300);
 
 /// A server that is to run.
@@ -37,11 +37,11 @@ pub(super) struct Server {
 }
 
 enum State {
-    /// It ran before.
+    /// It was already running.
     Found(Process),
     /// This process has started it.
     Started(Started),
-    /// It cannot start, and that was told.
+    /// It failed to start, which was already reported.
     Failed,
 }
 
@@ -49,7 +49,7 @@ struct Started {
     child: Child,
     config: Config,
     log: PathBuf,
-    /// Where its log begins this time.
+    /// The log offset at which this run's output starts.
     log_from: usize,
 }
 
@@ -59,8 +59,8 @@ impl Server {
         Self { layout: layout.clone(), name: name.clone(), state: State::begin(layout, name) }
     }
 
-    /// Looks how it goes: tells why it has ended, if it could not start. One that was killed just when it
-    /// was found is started again.
+    /// Checks the process, and reports why it exited if it failed to start. A server that was
+    /// killed just after it was found is restarted.
     pub(super) fn look(&mut self) {
         self.state = match &mut self.state {
             State::Found(process) if process.has_ended() => State::begin(&self.layout, &self.name),
@@ -112,7 +112,8 @@ impl Started {
 
 fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
     let home = layout.server(name);
-    // Whoever starts, stops or wipes it takes this first, `scripts/cluster` too.
+    // Everything that starts, stops or wipes the server takes this lock first, including
+    // `scripts/cluster`.
     let lock = home.dir.join("lock");
     let open = || File::options().create(true).truncate(false).write(true).open(&lock);
     let _turn = as_owner_of(&home.dir, || turn(&lock, open()))?;
@@ -139,7 +140,8 @@ fn find_or_start(layout: &Layout, name: &Slot) -> Result<State, UpError> {
         .stdin(Stdio::null())
         .stdout(out)
         .stderr(errors)
-        // Not of the terminal's group: neither Ctrl-C nor its closing is for the server.
+        // Use a separate process group, so that Ctrl-C and closing the terminal do not reach the
+        // server.
         .process_group(0)
         .spawn()
         .map_err(FileError::new(&program, "starting"))?;
@@ -170,8 +172,8 @@ fn finish_wipe(layout: &Layout, name: &Slot) -> Result<(), UpError> {
     })
 }
 
-/// A server that was killed a moment ago is no longer found, but may still hold its data and its port. If somebody
-/// holds them for longer, the server that wants them says so.
+/// Waits for a server that was just killed to release its data and port. If something else holds
+/// them for longer, the new server reports that.
 fn wait_for_the_dying(config: &Config) {
     let began = Instant::now();
     let has_data = || matches!(data_dir::check_free(&config.data), Err(DataDirError::InUse { .. }));
@@ -181,7 +183,7 @@ fn wait_for_the_dying(config: &Config) {
     }
 }
 
-/// Opens a server's log; also tells how long it is.
+/// Opens a server's log, and returns it with its length.
 fn open_log(log: &Path) -> io::Result<(File, usize)> {
     if fs::metadata(log).is_ok_and(|log| log.len() > LOG_BYTES_MAX) {
         fs::rename(log, log.with_extension("old"))?;

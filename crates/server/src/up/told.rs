@@ -1,4 +1,4 @@
-//! What `up` prints: how the servers are, and what to do next.
+//! The output of `up`: the servers' status and the next steps.
 
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
@@ -8,7 +8,7 @@ use super::ask::Seen;
 use super::process::Process;
 use crate::init::{Cluster, quoted};
 
-/// Time for a page on this machine to take a connection.
+/// The timeout for connecting to a local web app.
 const PAGE_LIMIT: Duration = Duration::from_secs(1);
 
 /// A line for each server, under a heading.
@@ -32,8 +32,8 @@ fn row([name, address, state, links, pid]: [&str; 5]) -> String {
     format!("{name:<6} {address:<21} {state:<12} {links:<9} {pid}\n")
 }
 
-/// How to go on; `dir` is the folder as the user named it. `scripts/cluster` shows what stands before
-/// `Talk:`.
+/// Formats the next steps. `dir` is the folder as the user gave it. `scripts/cluster` shows only
+/// the part before `Talk:`.
 pub(super) fn next(cluster: &Cluster, dir: Option<&Path>) -> String {
     let mut text = String::new();
     if let Some(page) = page(cluster) {
@@ -41,7 +41,8 @@ pub(super) fn next(cluster: &Cluster, dir: Option<&Path>) -> String {
     }
     let program = std::env::args_os().next().map_or("chatty-server".into(), PathBuf::from);
     let folder = quoted(cluster.layout.dir());
-    // Without a name both programs look in the same places, `chatty` first in its environment.
+    // Without a folder, both programs use the same defaults, but `chatty` checks its environment
+    // first.
     let is_named = dir.is_some() || std::env::var_os("CHATTY_CLUSTER").is_some();
     let talk = if is_named { format!(" --cluster {folder}") } else { String::new() };
     let stop = if dir.is_some() { format!(" --dir {folder}") } else { String::new() };
@@ -50,7 +51,8 @@ pub(super) fn next(cluster: &Cluster, dir: Option<&Path>) -> String {
     text + &format!("Data: {folder}\n")
 }
 
-/// The page of the first server that has one: beside its port for packets.
+/// Returns the web address of the first server that serves the web app on the same port as its UDP
+/// socket.
 fn page(cluster: &Cluster) -> Option<String> {
     let mut addresses =
         cluster.servers.iter().filter_map(|server| server.addr.parse::<SocketAddr>().ok());

@@ -1,5 +1,5 @@
-//! What people who come from irssi or WeeChat type by habit: numbers to go somewhere, a command that clears the screen,
-//! and the person or room that a word is for, named before it.
+//! Conveniences for irssi and WeeChat users: switching conversations by number, clearing the
+//! screen, and naming a target user or room before the text.
 
 use chatty_core::types::name::fold;
 
@@ -9,8 +9,8 @@ use crate::model::{ConversationId, EntryId, EntryKind, Viewport};
 use crate::view::View;
 
 impl View {
-    /// Goes to a conversation of the list: by its number, as Alt with a digit does, by a number of steps (`+1`), or by
-    /// its name.
+    /// Switches to a listed conversation by its number (like Alt with a digit), by an offset
+    /// (`+1`), or by name.
     pub(super) fn go_in_list(&mut self, to: &str) {
         let conv = match to.parse::<isize>() {
             Ok(number) => {
@@ -33,7 +33,8 @@ impl View {
         }
     }
 
-    /// Takes somebody off the list. A room stays there, as in irssi: leaving one is for good.
+    /// Closes a direct conversation. A room stays listed, as in irssi, because leaving one is
+    /// permanent.
     pub(super) fn close(&mut self, front: ConversationId) {
         match front {
             ConversationId::Person(_) => self.leave(front),
@@ -44,7 +45,7 @@ impl View {
         }
     }
 
-    /// Lets somebody into a room of the list.
+    /// Admits a user to a listed room.
     pub(super) fn let_into(&mut self, front: ConversationId, name: &str, nick: String) {
         match self.named(name) {
             conv @ ConversationId::Room(room) if self.conversations.contains_key(&conv) => {
@@ -58,8 +59,8 @@ impl View {
         }
     }
 
-    /// Says something in another room of the list and goes there, as `/msg` does with people. If that cannot be done,
-    /// all of it is back in the box.
+    /// Sends a message to another listed room and switches to it, as `/msg` does for users. On
+    /// failure the whole draft is restored.
     pub(super) fn say_in(&mut self, name: &str, text: String, draft: &str) {
         let conv = self.room_called(name);
         let why = match self.conversations.contains_key(&conv) {
@@ -78,7 +79,8 @@ impl View {
         }
     }
 
-    /// If a notice begins with somebody's name: for whom it is, and what it says. On IRC it reaches nobody else.
+    /// The recipient and text of a notice that starts with a user's name. On IRC it would reach
+    /// nobody else.
     pub(super) fn noticed(&self, text: &str) -> Option<(String, String)> {
         let (first, rest) = split(text);
         let nick = first.trim_start_matches('@');
@@ -89,7 +91,7 @@ impl View {
         self.people().into_iter().any(is_he).then(|| (nick.to_owned(), rest.to_owned()))
     }
 
-    /// The same if it begins with a room of the list.
+    /// The room and text of a notice that starts with a listed room.
     pub(super) fn noticed_in(&self, text: &str) -> Option<(String, String)> {
         let (first, rest) = split(text);
         let room = first.strip_prefix('#').filter(|room| !room.is_empty() && !rest.is_empty())?;
@@ -97,7 +99,7 @@ impl View {
         is_listed.then(|| (room.to_owned(), rest.to_owned()))
     }
 
-    /// Takes away the answers and errors of this program. What people said stays.
+    /// Removes local responses and errors from the timeline. Messages stay.
     pub(super) fn clear(&mut self, front: ConversationId) {
         let Some(conversation) = self.conversations.get_mut(&front) else { return };
         let told = conversation.lines.upwards();
@@ -109,7 +111,8 @@ impl View {
     }
 }
 
-/// The new topic. People of IRC may type the name of the room before it; the name alone asks for the present topic.
+/// The new topic. IRC users may type the room's name before it; the name alone asks for the current
+/// topic.
 pub(super) fn topic_of(room: &str, typed: Option<String>) -> Option<String> {
     let typed = typed?;
     let (first, rest) = split(&typed);
@@ -125,7 +128,7 @@ mod tests {
     use super::topic_of;
 
     #[test]
-    fn the_name_of_the_room_before_its_topic_is_no_part_of_it() {
+    fn leading_room_name_is_not_part_of_topic() {
         let topic = |typed: &str| topic_of("Tea", Some(typed.to_owned()));
         assert_eq!(topic("#tea at five").as_deref(), Some("at five"));
         assert_eq!(topic("#tea"), None);

@@ -1,4 +1,5 @@
-//! What somebody hears less of, or more, on all his devices: what he mutes, whom he ignores, which words call him.
+//! Notification settings, shared by all of a user's devices: muted conversations, ignored users and
+//! highlight words.
 
 use chatty_core::chat::features::settings::{Set, Setting, Switch};
 use chatty_core::client::Ask;
@@ -11,16 +12,16 @@ use crate::model::{ConversationId, EntryKind};
 use crate::rooms::UNLISTED;
 use crate::view::View;
 
-/// Most people named to somebody who asks whom he ignores: each is a question to a server.
+/// The maximum number of ignored users listed by name. Each takes a request to the server.
 const NAMED_MAX: usize = 50;
 
-/// Whom I ignore, while servers are asked for their present names.
+/// The list of ignored users, while their current names are being looked up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Ignored {
-    /// Those whose names are not known yet.
+    /// The accounts still to look up.
     left: Vec<AccountId>,
     names: Vec<String>,
-    /// How many more there are than are named.
+    /// How many more are ignored than are listed.
     more: usize,
 }
 
@@ -63,7 +64,7 @@ impl View {
         self.set(conv, Setting::Ignored(person.account), switch, text);
     }
 
-    /// Tells whom I ignore. They may have other names by now, and those only a server knows.
+    /// Lists the ignored users. Only a server knows their current names.
     pub(super) fn tell_ignored(&mut self, conv: ConversationId) {
         let ignored = self.settings.iter().filter_map(|setting| match setting {
             Setting::Ignored(account) => Some(*account),
@@ -75,7 +76,7 @@ impl View {
         self.name_ignored(conv, Ignored { left, names: Vec::new(), more });
     }
 
-    /// Asks for the next name, or tells them all.
+    /// Requests the next name, or shows the finished list.
     fn name_ignored(&mut self, conv: ConversationId, ignored: Ignored) {
         if let Some(account) = ignored.left.last() {
             let ask = Ask::Who { room: format!("@{account}") };
@@ -96,7 +97,8 @@ impl View {
         self.tell(conv, EntryKind::Info, text);
     }
 
-    /// A server told the next name. If it knows none, the account stands for it, and can be typed as well.
+    /// Handles the next name. If the server knows none, the account ID is shown, which can also be
+    /// typed.
     pub(crate) fn on_ignored(
         &mut self,
         conv: ConversationId,

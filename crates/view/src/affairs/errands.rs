@@ -1,5 +1,5 @@
-//! What is typed about people and accounts, in any face: where I am logged in, another password, who somebody is, and
-//! what the cluster's owner does. Most of it takes two questions to a server: who it is about, and the matter itself.
+//! Commands about users and accounts, in every front end: devices, password changes, whois, and the
+//! owner's commands. Most take two requests: a lookup of the user, then the action.
 
 use chatty_core::chat::features::devices::{Devices, TakeBack};
 use chatty_core::chat::features::free::FreeName;
@@ -22,41 +22,42 @@ use crate::view::View;
 
 const DAY_MS: u64 = 86_400_000;
 
-/// Something to settle that is typed.
+/// A command about a user or an account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Errand {
-    /// One step of a change of password: the present one, then the new one twice. `None`: explain that.
+    /// One step of a password change: the current password, then the new one twice. `None` shows
+    /// instructions.
     Password(Option<Secret>),
-    /// Tell where I am logged in.
+    /// List the devices that are logged in.
     Devices,
-    /// That device needs the password from now on; empty: tell which devices there are.
+    /// Log out this device, or list the devices if empty.
     LogOut(String),
-    /// Tell who and where somebody is.
+    /// Show who a user is and where they are connected.
     Whois(String),
-    /// Let somebody come again who was shut out of the cluster.
+    /// End a user's suspension.
     Restore(String),
     /// Make a link with which a user sets a new password.
     ResetPassword(String),
-    /// Let others have the name of a guest who does not come back.
+    /// Release the name of a guest who does not return.
     Free(String),
-    /// Make somebody op where no op is left: of the room in front, or of that one.
+    /// Appoint a moderator for the active or named room, if it has none left.
     Appoint(String, Option<String>),
-    /// Give somebody an office in the cluster: owner, inviter, or neither.
+    /// Set a user's cluster role: owner, inviter or neither.
     Office(String, Rank),
 }
 
-/// How far a change of password has come.
+/// The progress of a password change.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub(crate) enum Begun {
     #[default]
     Nothing,
-    /// The present one is typed.
+    /// The current password has been entered.
     Old(Secret),
-    /// The new one is typed, too, and has to be typed once more, since nobody sees it.
+    /// The new one has been entered too, and must be repeated because it is masked.
     New { old: Secret, new: Secret },
 }
 
-/// What a command of this kind says with what follows it, or what is wrong.
+/// Parses a command of this group with its arguments, or returns an error message.
 pub(crate) fn read(command: &str, rest: &str) -> Result<Errand, String> {
     let (first, more) = split(rest);
     let nick = || person(command, first);
@@ -75,7 +76,7 @@ pub(crate) fn read(command: &str, rest: &str) -> Result<Errand, String> {
     })
 }
 
-/// The offices in the cluster, in the words of `chatty appoint --as`.
+/// Parses a cluster role, with the same words as `chatty appoint --as`.
 fn office(typed: &str) -> Result<Rank, String> {
     match typed.to_lowercase().as_str() {
         "owner" => Ok(Rank::Founder),
@@ -86,7 +87,7 @@ fn office(typed: &str) -> Result<Rank, String> {
 }
 
 impl Errand {
-    /// Whom it is about.
+    /// The nickname of the user that it is about.
     fn whom(&self) -> Option<&str> {
         match self {
             Self::Whois(nick)
@@ -111,7 +112,7 @@ impl View {
         }
     }
 
-    /// Who that is, or which devices there are, is known.
+    /// Continues a command once its user or the device list has been looked up.
     pub(crate) fn on_errand(&mut self, conv: ConversationId, errand: Errand, answer: Answer) {
         let person = match answer {
             Answer::Who(found) => found.people.into_iter().next(),
@@ -148,7 +149,8 @@ impl View {
         }
     }
 
-    /// Tells who and where somebody is. His account stays the same, whatever he is called.
+    /// Shows who a user is and where they are connected, with the account ID, which survives name
+    /// changes.
     fn tell_whois(&mut self, conv: ConversationId, mut person: Participant) {
         let there = self.conversations.get(&conv).map(|c| c.crowd.people.as_slice());
         let there = there.unwrap_or_default().iter().find(|one| one.account == person.account);
@@ -181,7 +183,7 @@ impl View {
         self.tell(conv, EntryKind::Info, text);
     }
 
-    /// Logs out the device that is called so, or the only one with these letters in its name.
+    /// Logs out the device with this name, or the only one whose name contains it.
     fn log_out(&mut self, conv: ConversationId, typed: &str) {
         match self.device_called(typed) {
             Some((device, name)) => {
@@ -205,7 +207,8 @@ impl View {
         Some((found.id, found.name.clone()))
     }
 
-    /// Another password, a step at a time: each may have blanks in it, so two do not fit on a line.
+    /// Changes the password one step at a time, because passwords can contain spaces and two do not
+    /// fit on one line.
     fn type_password(&mut self, conv: ConversationId, typed: Option<Secret>) {
         let (next, text) = match (std::mem::take(&mut self.affairs.begun), typed) {
             (_, None) => (
@@ -234,7 +237,7 @@ impl View {
         self.affairs.begun = next;
         self.tell(conv, EntryKind::Info, text);
         if self.draft().is_empty() {
-            // So that nothing typed next is said.
+            // Prefill the command, so that the next input is not sent as a message.
             self.set_draft("/password ".to_owned());
         }
     }

@@ -1,5 +1,6 @@
-//! The rooms of the whole cluster, for its owner: a list of them, an op for one that has none, and the end of one that
-//! everybody has left. He may know a room from this list alone, so he can name it here.
+//! The owner's commands for all rooms of the cluster: listing them, appointing a moderator for one
+//! that has none, and deleting an abandoned one. The owner may know a room only from this list, so
+//! names are resolved against it.
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::{PeopleOfCluster, TOLD_MAX};
@@ -14,19 +15,19 @@ use crate::lists::listed;
 use crate::model::{ConversationId, EntryKind, RoomSummary};
 use crate::view::View;
 
-/// What to do with the rooms, which come piece by piece.
+/// What to do with the room list, which arrives in chunks.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Care {
     /// List them all.
     List,
-    /// Make him op of that one.
+    /// Make this user a moderator of the named room.
     Appoint(Participant, String),
-    /// Delete that one.
+    /// Delete the named room.
     Delete(String),
 }
 
 impl Care {
-    /// The room that is looked for.
+    /// The name of the room being searched for.
     fn room(&self) -> Option<&str> {
         match self {
             Self::List => None,
@@ -36,14 +37,14 @@ impl Care {
 }
 
 impl View {
-    /// Goes through the rooms of the cluster.
+    /// Starts scanning the cluster's rooms.
     pub(crate) fn look_after(&mut self, conv: ConversationId, care: Care) {
         self.affairs.rooms.clear();
         let first = PeopleOfCluster::Rooms(RoomId::new(0));
         self.ask_feature(conv, Asked::Places { care, behind: 0 }, &first);
     }
 
-    /// More rooms have come: those after the first `behind`.
+    /// Handles the rooms that arrived after the first `behind`.
     pub(crate) fn on_places(&mut self, conv: ConversationId, care: Care, behind: usize) {
         let rooms = &self.affairs.rooms;
         let is_it =
@@ -73,7 +74,7 @@ impl View {
         self.ask_feature(conv, Asked::Done(text), &appoint);
     }
 
-    /// Those without ops come first.
+    /// Shows the rooms, those without moderators first.
     fn tell_places(&mut self, conv: ConversationId) {
         let mut rooms: Vec<&RoomSummary> = self.affairs.rooms.iter().collect();
         rooms.sort_by_cached_key(|place| (place.moderators > 0, fold(&place.name)));

@@ -1,21 +1,21 @@
-//! The words that are understood: all commands, with what the help says of them.
+//! The table of all commands, with their help texts.
 
 use chatty_core::event::Rank;
 
 use crate::nearest::nearest;
 
-/// One command, or several that belong together.
+/// One command, or several related ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Command {
     /// The commands with their arguments, separated by `", "`.
     pub usage: &'static str,
     /// What they do.
     pub what: &'static str,
-    /// The heading under which they stand.
+    /// Their heading in the help.
     pub group: &'static str,
-    /// A line that somebody may type.
+    /// An example line.
     pub example: &'static str,
-    /// Words of other programs, each with the command it means here.
+    /// Aliases from other chat programs, each with the command that it stands for.
     pub also: &'static [(&'static str, &'static str)],
 }
 
@@ -29,16 +29,16 @@ const fn row(
     Command { usage, what, group, example, also }
 }
 
-/// The heading of what only the founder and ops of a room do.
+/// The heading of the commands for a room's founder and moderators.
 pub(crate) const OPS: &str = "Ops";
-/// Commands under it that are for the founder alone.
+/// The commands under that heading that only the founder can use.
 const FOUNDERS: [&str; 2] = ["transfer", "delete"];
-/// The heading of links, and of what the owner of the cluster does.
+/// The heading of invitations and the cluster owner's commands.
 pub(crate) const OWNER: &str = "Owner";
-/// The heading of what people who come from other programs type by habit.
+/// The heading of commands that exist for users of other chat programs.
 pub(crate) const ALSO: &str = "Also";
 
-/// All commands, in the order of the help. What is not in here is not understood.
+/// All commands, in help order. Anything else is unknown.
 pub const COMMANDS: &[Command] = &[
     row("Talk", "/me TEXT, /notice TEXT", "send an action or a notice", "/me waves", &[]),
     row(
@@ -217,7 +217,7 @@ pub const COMMANDS: &[Command] = &[
     ),
 ];
 
-/// Words of other programs that mean nothing here, and what to type instead.
+/// Commands of other programs that do not exist here, and what to use instead.
 const INSTEAD: &[(&[&str], &str)] = &[
     (
         &["server", "connect", "reconnect", "disconnect"],
@@ -236,7 +236,7 @@ const INSTEAD: &[(&[&str], &str)] = &[
     ),
 ];
 
-/// Each command: its word without the slash, how it is used, and its row.
+/// Each command's word without the slash, its usage, and its row.
 fn forms() -> impl Iterator<Item = (&'static str, &'static str, &'static Command)> {
     COMMANDS.iter().flat_map(|row| {
         row.usage.split(", ").filter_map(move |usage| {
@@ -246,13 +246,14 @@ fn forms() -> impl Iterator<Item = (&'static str, &'static str, &'static Command
     })
 }
 
-/// Each word that is understood, with the command it means.
+/// Every accepted word, with the command that it stands for.
 pub(super) fn words() -> impl Iterator<Item = (&'static str, &'static str)> {
     let also = COMMANDS.iter().flat_map(|row| row.also.iter().copied());
     forms().map(|(word, ..)| (word, word)).chain(also)
 }
 
-/// The commands with their slash, for completion; those for a room only if somebody of that rank may use them there.
+/// The commands with their slash, for completion. Moderation commands are included only if this
+/// rank can use them.
 pub fn commands(rank: Rank) -> impl Iterator<Item = &'static str> {
     let may = move |word: &str, group: &str| match group {
         OPS if FOUNDERS.contains(&word) => rank == Rank::Founder,
@@ -260,19 +261,19 @@ pub fn commands(rank: Rank) -> impl Iterator<Item = &'static str> {
         _ => true,
     };
     let forms = forms().filter(move |(word, _, row)| may(word, row.group));
-    // A command that can be used in two ways has a row for each, one below the other.
+    // A command with two forms has two adjacent rows.
     let mut last = "";
     let forms = forms.filter(move |&(word, ..)| std::mem::replace(&mut last, word) != word);
     forms.filter_map(|(_, usage, _)| usage.split(' ').next())
 }
 
-/// The command that a word means, in small or capital letters.
+/// The command that a word stands for, ignoring case.
 pub(super) fn known(typed: &str) -> Option<&'static str> {
     let typed = typed.to_lowercase();
     words().find(|(word, _)| *word == typed).map(|(_, command)| command)
 }
 
-/// The rows that have that word.
+/// The rows of the command that this word stands for.
 pub(crate) fn rows_of(typed: &str) -> Vec<&'static Command> {
     let Some(command) = known(typed) else { return Vec::new() };
     forms().filter(|(word, ..)| *word == command).map(|(.., row)| row).collect()
@@ -282,13 +283,13 @@ pub(super) fn usage(command: &str) -> &'static str {
     forms().find(|(word, ..)| *word == command).map_or("", |(_, usage, _)| usage)
 }
 
-/// Whether the name of a room follows that word at once.
+/// Whether this command's first argument is a room name.
 pub(crate) fn wants_room(typed: &str) -> bool {
     let next = known(typed).and_then(|command| usage(command).split(' ').nth(1));
     next.is_some_and(|next| next.contains("ROOM"))
 }
 
-/// What to tell somebody who typed an unknown word.
+/// The error message for an unknown command.
 pub(crate) fn unknown(typed: &str) -> String {
     let is_meant = |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(typed));
     let instead = INSTEAD.iter().find(|(words, _)| is_meant(words));
@@ -301,7 +302,7 @@ pub(crate) fn unknown(typed: &str) -> String {
     }
 }
 
-/// Most characters of what was typed that an answer repeats.
+/// The maximum number of typed characters that an error message repeats.
 const REPEATED: usize = 30;
 
 pub(super) fn short(typed: &str) -> String {

@@ -17,7 +17,7 @@ fn wrong(line: &str) -> String {
 }
 
 #[test]
-fn what_begins_with_no_mark_is_said_as_it_stands() {
+fn plain_text_is_sent_unchanged() {
     assert_eq!(parse("hello /there"), text("hello /there"));
     assert_eq!(parse("\r\n  a\n    b \r\n"), text("  a\n    b"));
     for nothing in ["", " \t\u{a0}", "\u{feff}", "\r\n"] {
@@ -26,7 +26,7 @@ fn what_begins_with_no_mark_is_said_as_it_stands() {
 }
 
 #[test]
-fn one_goes_to_rooms_and_people_and_away_from_them() {
+fn navigation_commands_parse() {
     for (line, said) in [
         ("/join  #tea key", Said::Room("tea".into())),
         ("/join @bob", Said::Person("bob".into(), None)),
@@ -45,7 +45,7 @@ fn one_goes_to_rooms_and_people_and_away_from_them() {
 }
 
 #[test]
-fn one_does_something_in_a_room() {
+fn room_commands_parse() {
     for (line, said) in [
         ("/me waves  twice", Said::Marked(Manner::Done, "waves  twice".into())),
         ("/topic", Said::Topic(None)),
@@ -66,7 +66,7 @@ fn one_does_something_in_a_room() {
 }
 
 #[test]
-fn one_looks_after_the_cluster() {
+fn cluster_commands_parse() {
     for (line, said) in [
         ("/own LINK", Said::Own("LINK".into())),
         ("/link", Said::Link(None)),
@@ -89,7 +89,7 @@ fn one_looks_after_the_cluster() {
 }
 
 #[test]
-fn whoever_comes_from_elsewhere_is_understood() {
+fn other_programs_commands_parse() {
     let marked = |text: &str| Said::Marked(Manner::Said, text.into());
     for (line, said) in [
         ("/q bob", Said::Person("bob".into(), None)),
@@ -111,7 +111,7 @@ fn whoever_comes_from_elsewhere_is_understood() {
 }
 
 #[test]
-fn one_says_what_one_wants_for_oneself() {
+fn personal_commands_parse() {
     for (line, said) in [
         ("/nick ann", Said::Nick("ann".into())),
         ("/away", Said::Away(some(""))),
@@ -131,7 +131,7 @@ fn one_says_what_one_wants_for_oneself() {
 }
 
 #[test]
-fn a_password_is_no_text_whatever_follows_it_and_is_found_while_it_is_typed() {
+fn password_is_never_text_and_is_located_while_typing() {
     let secret = Some(Secret::new("correct horse"));
     assert_eq!(parse("/login @ann correct horse"), Said::Login("ann".into(), secret.clone()));
     assert_eq!(parse("/register ann  correct horse\n"), Said::Register("ann".into(), secret));
@@ -145,7 +145,7 @@ fn a_password_is_no_text_whatever_follows_it_and_is_found_while_it_is_typed() {
 }
 
 #[test]
-fn a_password_is_found_behind_every_word_that_takes_one() {
+fn password_is_located_after_every_command_that_takes_one() {
     for (line, shown) in [
         ("/password correct horse", "/password "),
         ("/PASSWD  correct", "/PASSWD  "),
@@ -178,7 +178,7 @@ fn a_single_word_after_register_or_login_is_treated_as_a_password() {
 }
 
 #[test]
-fn a_password_is_not_said_though_its_command_is_none() {
+fn password_is_not_sent_after_malformed_command() {
     for line in [
         "/ login ann correct",
         "/\u{200b} register ann correct horse",
@@ -195,7 +195,7 @@ fn a_password_is_not_said_though_its_command_is_none() {
 }
 
 #[test]
-fn a_command_may_come_in_capitals_and_with_marks_that_nobody_sees() {
+fn commands_ignore_case_and_invisible_characters() {
     for line in ["/JOIN tea", "\u{feff}/join\ttea\r", " \u{a0}\u{200b}/join\u{a0}tea\u{200b}\n"] {
         assert_eq!(parse(line), Said::Room("tea".into()), "{line:?}");
     }
@@ -210,7 +210,7 @@ fn a_hashtag_alone_may_be_a_room_and_a_mention_alone_is_a_message() {
 }
 
 #[test]
-fn a_slash_may_begin_a_text() {
+fn text_may_start_with_slash() {
     assert_eq!(parse("//join is a command"), text("/join is a command"));
     for line in [
         "/usr/bin/env is missing",
@@ -226,7 +226,7 @@ fn a_slash_may_begin_a_text() {
 }
 
 #[test]
-fn several_lines_are_a_text_unless_they_are_meant_for_somebody_else() {
+fn multiline_input_is_text_unless_addressed_elsewhere() {
     assert_eq!(parse("/join tea\nhello"), text("/join tea\nhello"));
     assert_eq!(parse("/me waves\nand goes"), Said::Marked(Manner::Done, "waves\nand goes".into()));
     let secret = Said::Person("bob".into(), some("it is\n  1234"));
@@ -238,7 +238,7 @@ fn several_lines_are_a_text_unless_they_are_meant_for_somebody_else() {
 }
 
 #[test]
-fn what_is_not_understood_is_answered_with_the_way_out() {
+fn unknown_command_error_says_what_to_do() {
     for (line, why) in [
         (
             "/joni tea",
@@ -274,7 +274,7 @@ fn what_is_not_understood_is_answered_with_the_way_out() {
 }
 
 #[test]
-fn every_word_of_the_table_means_its_command() {
+fn every_alias_parses_like_its_command() {
     for (word, command) in words() {
         let said = parse(&format!("/{command} x"));
         assert!(!matches!(said, Said::Wrong(_) | Said::Text(_)), "/{command}");
@@ -286,7 +286,7 @@ fn every_word_of_the_table_means_its_command() {
 }
 
 #[test]
-fn what_somebody_may_not_do_in_a_room_is_not_offered() {
+fn forbidden_commands_are_not_offered() {
     let offered = |rank| {
         let of_rooms = ["/topic", "/pin", "/ban", "/rename", "/transfer", "/delete"];
         commands(rank).filter(|word| of_rooms.contains(word)).collect::<Vec<_>>()
@@ -299,7 +299,7 @@ fn what_somebody_may_not_do_in_a_room_is_not_offered() {
 
 proptest! {
     #[test]
-    fn every_line_has_an_answer_and_a_complaint_is_short(
+    fn any_line_parses_and_errors_are_short(
         mark in "[ \u{feff}]?[/#@]{0,2}(join|msg|kick|help|nick|xyzzy)?",
         line in ".{0,9}",
         times in 1usize..500,

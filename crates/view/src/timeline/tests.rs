@@ -36,7 +36,7 @@ fn lines(count: u64) -> Timeline {
 }
 
 #[test]
-fn lines_stand_in_the_order_of_their_places_and_what_is_on_its_way_below_them() {
+fn entries_are_ordered_by_key_with_outgoing_last() {
     let mut lines = Timeline::default();
     lines.say(Ticket(1), entry(9, None));
     for at in [5, 2, 7] {
@@ -46,14 +46,14 @@ fn lines_stand_in_the_order_of_their_places_and_what_is_on_its_way_below_them() 
 }
 
 #[test]
-fn a_message_that_gets_another_place_is_there_once_under_its_first_id() {
+fn moved_message_appears_once_with_original_id() {
     let mut lines = lines(3);
     assert!(!lines.insert(key(9), entry(50, Some(1))));
     assert_eq!(ids(&lines.window(10, None, |_| true)), [2, 3, 1]);
 }
 
 #[test]
-fn a_note_stays_behind_the_line_it_followed() {
+fn note_stays_after_entry_it_followed() {
     let mut lines = lines(2);
     lines.note(entry(10, None));
     lines.note(entry(11, None));
@@ -62,7 +62,7 @@ fn a_note_stays_behind_the_line_it_followed() {
 }
 
 #[test]
-fn a_window_tells_what_is_above_and_below_it() {
+fn window_reports_older_and_newer_entries() {
     let lines = lines(9);
     let window = lines.window(3, Some(EntryId(5)), |entry| entry.id != EntryId(4));
     assert_eq!(
@@ -74,7 +74,7 @@ fn a_window_tells_what_is_above_and_below_it() {
 }
 
 #[test]
-fn what_is_over_the_bound_goes_at_the_far_end() {
+fn trim_evicts_far_end() {
     let mut near = lines(9);
     near.trim(4, Keep::Newest);
     assert_eq!(ids(&near.window(9, None, |_| true)), [6, 7, 8, 9]);
@@ -86,7 +86,7 @@ fn what_is_over_the_bound_goes_at_the_far_end() {
 }
 
 #[test]
-fn what_is_read_anew_leaves_the_notes() {
+fn clear_keeps_notes() {
     let mut lines = lines(3);
     lines.note(entry(10, None));
     lines.clear();
@@ -94,7 +94,7 @@ fn what_is_read_anew_leaves_the_notes() {
 }
 
 #[test]
-fn a_late_line_above_those_that_are_here_comes_with_the_ones_between() {
+fn late_entry_before_loaded_range_waits_for_its_page() {
     let mut lines = lines(3);
     lines.trim(2, Keep::Newest);
     assert!(lines.hear(key(1), entry(9, Some(9))));
@@ -105,7 +105,7 @@ fn a_late_line_above_those_that_are_here_comes_with_the_ones_between() {
 }
 
 #[test]
-fn what_was_told_before_the_first_line_came_stands_below_it() {
+fn early_notes_move_after_first_entry() {
     let mut lines = Timeline::default();
     lines.note(entry(10, None));
     lines.note(entry(11, None));
@@ -115,7 +115,7 @@ fn what_was_told_before_the_first_line_came_stands_below_it() {
 }
 
 #[test]
-fn the_newest_lines_take_the_place_of_those_above_them_and_not_of_what_came_since() {
+fn newest_page_replaces_older_entries_and_keeps_later_ones() {
     let newest = |lines: [u64; 2]| lines.map(|at| (key(at), entry(at, Some(at.into())))).to_vec();
     let mut lines = lines(9);
     lines.trim(3, Keep::Oldest);

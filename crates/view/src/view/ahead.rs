@@ -1,7 +1,7 @@
-//! Typing ahead: what is typed while somebody is still looked for is meant for him. It stands in a box of its own, and
-//! is said once he is found, and to nobody else.
+//! Type-ahead: text typed during a user lookup is meant for that user. It goes into a separate
+//! buffer, and is sent to them once they are found, and to nobody else.
 //!
-//! What is typed while a server checks a password is said by the account from before, or not at all.
+//! Text typed during a login is sent by the previous account or not at all.
 
 use chatty_core::chat::features::login::Login;
 use chatty_core::client::{Failure, Ticket};
@@ -12,24 +12,24 @@ use crate::conversation::joined;
 use crate::grammar::password_at;
 use crate::model::{ConversationId, EntryKind};
 
-/// Most lines that are entered ahead. Others stay in the box.
+/// The maximum number of lines submitted ahead. Further ones stay in the composer.
 const ENTERED_MAX: usize = 32;
 
-/// See the module.
+/// Input that waits for a lookup or login.
 #[derive(Clone, Debug)]
 pub(crate) struct Ahead {
     awaits: Awaits,
     entered: Vec<String>,
-    /// What stands in the box.
+    /// The composer's text.
     pub(super) draft: String,
 }
 
-/// What has to be known first.
+/// What the input is waiting for.
 #[derive(Clone, Debug)]
 enum Awaits {
-    /// Where to go: the request for that, and who or what is looked for.
+    /// The lookup of a conversation: its request, and the name being looked up.
     Way(Ticket, String),
-    /// Whether I am the account of that name now.
+    /// A login to the account with this name.
     Login(String),
 }
 
@@ -40,19 +40,19 @@ impl Ahead {
 }
 
 impl View {
-    /// What is typed from now on is for the person who is being looked for.
+    /// Directs further input to the user being looked up.
     pub(crate) fn type_ahead(&mut self, whom: String) {
         self.give_up_ahead();
         let ticket = Ticket(self.last_ticket);
         self.ahead.get_or_insert(Ahead::of(Awaits::Way(ticket, whom)));
     }
 
-    /// Becomes the account of that name, if a server takes its password.
+    /// Logs in to the named account, if a server accepts the password.
     pub(crate) fn log_in(&mut self, login: Login) -> Result<(), Failure> {
         let name = login.name.clone();
         self.client.log_in(self.now, login)?;
         self.end_ahead();
-        // Before that there was no account that could have meant to say something.
+        // Without a previous account there is nobody whose input could be waiting.
         self.ahead = self.account.map(|_| Ahead::of(Awaits::Login(name)));
         Ok(())
     }
@@ -62,7 +62,7 @@ impl View {
         self.ahead.as_ref().is_some_and(|ahead| matches!(ahead.awaits, Awaits::Login(_)))
     }
 
-    /// The account is the one from before, whatever came of the password: what was typed meanwhile is said.
+    /// Sends the input typed during a login, if the account turned out to be unchanged.
     pub(super) fn go_on(&mut self) {
         let Some(ahead) = self.ahead.take_if(|ahead| matches!(ahead.awaits, Awaits::Login(_)))
         else {
@@ -74,7 +74,7 @@ impl View {
         }
     }
 
-    /// What the typed text waits for, if it waits.
+    /// Describes what the input is waiting for, if anything.
     pub(crate) fn awaits(&self) -> Option<String> {
         Some(match &self.ahead.as_ref()?.awaits {
             Awaits::Way(_, whom) => format!("Looking for {whom}"),
@@ -82,14 +82,14 @@ impl View {
         })
     }
 
-    /// Whether something will be said as soon as its receiver is known.
+    /// Whether any text will be sent as soon as its recipient is known.
     pub fn has_more_to_say(&self) -> bool {
         let begins = |(_, asked): &(ConversationId, Asked)| matches!(asked, Asked::Person(Some(_)));
         let is_entered = self.ahead.as_ref().is_some_and(|ahead| !ahead.entered.is_empty());
         is_entered || self.asked.values().any(begins)
     }
 
-    /// Enter, while something is waited for.
+    /// Submits the draft while a lookup or login is pending.
     pub(crate) fn enter_ahead(&mut self) {
         if let Some(ahead) = &mut self.ahead
             && !ahead.draft.trim().is_empty()
@@ -99,19 +99,19 @@ impl View {
         }
     }
 
-    /// What was typed ahead for that request, whose answer has come.
+    /// Takes the input that was waiting for this request's response.
     pub(crate) fn take_ahead(&mut self, ticket: Ticket) -> Option<Ahead> {
         self.ahead.take_if(|ahead| matches!(ahead.awaits, Awaits::Way(asked, _) if asked == ticket))
     }
 
-    /// What was asked for is there: its person is taken to it, and what was typed ahead is said.
+    /// Switches to the conversation that was looked up, and sends the input typed ahead.
     pub(crate) fn arrive(&mut self, conv: ConversationId, ahead: Ahead) {
         self.go(conv);
         if self.front != Some(conv) {
             return self.not_found(ahead);
         }
         for line in ahead.entered {
-            // A line may lead on to other conversations. The draft that is here stays here.
+            // A line may switch to another conversation. The existing draft stays with this one.
             let here = self.front.filter(|_| self.ahead.is_none());
             let half = here.and_then(|here| self.conversations.get_mut(&here));
             let half = half.map(|conversation| std::mem::take(&mut conversation.draft));
@@ -125,18 +125,18 @@ impl View {
         self.add_to_draft(ahead.draft);
     }
 
-    /// Puts a text into the box, behind what is half said there.
+    /// Appends a text to the draft.
     fn add_to_draft(&mut self, more: String) {
         let half = self.draft().to_owned();
         if !half.is_empty() && password_at(&more).is_some() {
-            // Behind other text the password would be said.
+            // After other text, the password would be sent as a message.
             self.tell_front(EntryKind::Info, format!("Unfinished draft: {half}"));
             return self.set_draft(more);
         }
         self.set_draft(joined(half, more));
     }
 
-    /// The person to whom that was to be said first was not found.
+    /// Handles a failed lookup of a text's recipient.
     pub(crate) fn not_met(&mut self, text: Option<String>, ahead: Option<Ahead>) {
         if self.client.is_ended() {
             let entered = ahead.as_ref().map_or(0, |ahead| ahead.entered.len());
@@ -149,7 +149,7 @@ impl View {
                 }
                 self.not_found(ahead);
             }
-            // He went elsewhere, and typed nothing ahead.
+            // The user has switched conversations, and typed nothing ahead.
             (None, Some(text)) => {
                 self.tell_front(EntryKind::Error, format!("Not sent: {text}"));
             }
@@ -157,21 +157,21 @@ impl View {
         }
     }
 
-    /// Nobody was found.
+    /// Discards the input of a failed lookup.
     fn not_found(&mut self, ahead: Ahead) {
         self.ahead = Some(ahead);
         self.end_ahead();
     }
 
-    /// The person who was looked for does not matter any more. A login goes on.
+    /// Cancels a pending lookup. A login continues.
     pub(crate) fn give_up_ahead(&mut self) {
         let login = self.ahead.as_ref().map(|ahead| ahead.awaits.clone());
         self.end_ahead();
         self.ahead = login.filter(|awaits| matches!(awaits, Awaits::Login(_))).map(Ahead::of);
     }
 
-    /// What was typed ahead is shown to its writer. It stands in no box, from which it could be said to others, or by
-    /// another account.
+    /// Shows the unsent input to the user. It goes into no composer, from which it could be sent to
+    /// others or by another account.
     pub(super) fn end_ahead(&mut self) {
         let Some(Ahead { awaits, mut entered, draft }) = self.ahead.take() else { return };
         entered.push(draft);

@@ -1,4 +1,4 @@
-//! Who calls, and who does not because he is ignored or the conversation is muted.
+//! Notifications, and their suppression for ignored users and muted conversations.
 
 use chatty_core::chat::features::settings::{SETTINGS_MAX, Setting};
 use chatty_core::id::AccountId;
@@ -10,7 +10,7 @@ use crate::model::ConversationId;
 use crate::text::{Callers, calls, spans};
 
 impl View {
-    /// Tells of a line that calls, once, if nobody sees it.
+    /// Notifies the user of a message once, unless they are looking at it.
     pub(super) fn call(&mut self, conv: ConversationId, key: Key, who: String, text: String) {
         if self.is_seen(conv) {
             return;
@@ -34,7 +34,7 @@ impl View {
         self.settings.binary_search(&Setting::Muted(room)).is_ok()
     }
 
-    /// Whether lines there are no news: it is muted, or with somebody who is ignored.
+    /// Whether a conversation is muted or with an ignored user.
     pub(crate) fn is_quiet(&self, conv: ConversationId) -> bool {
         let is_ignored =
             matches!(conv, ConversationId::Person(account) if self.is_ignored(account));
@@ -45,7 +45,7 @@ impl View {
         self.settings.binary_search(&Setting::Ignored(account)).is_ok()
     }
 
-    /// The words that call me besides my name.
+    /// The user's highlight words.
     pub(crate) fn words(&self) -> impl Iterator<Item = &str> {
         let words = self.settings.iter().filter_map(|setting| match setting {
             Setting::Word(word) => Some(word.as_str()),
@@ -54,7 +54,7 @@ impl View {
         words.take(SETTINGS_MAX)
     }
 
-    /// Whether one of them is in a text. Then servers count the line among those that call me.
+    /// Whether a text contains a highlight word. Servers count such a message as a mention.
     pub(super) fn has_word(&self, text: &str) -> bool {
         self.words().next().is_some() && calls(&spans(text, &Callers::new("", self.words(), [])))
     }

@@ -1,7 +1,8 @@
-//! Where what is new begins in a conversation, though it is far above the lines that are here.
+//! The unread divider, which may lie far before the loaded entries.
 //!
-//! Servers count new lines only among the last ones of a conversation. If all of those are new, they tell what the
-//! account has read: the new lines begin below the last one of that. It is found once all lines from there on are here.
+//! Servers count unread messages only within a conversation's recent history. If all of that is
+//! unread, they send the account's read position, and the unread messages start after it. The
+//! divider is found once all entries from there on are loaded.
 
 use chatty_core::chat::features::mine::ReadUpto;
 use chatty_core::time::Key;
@@ -10,28 +11,28 @@ use super::View;
 use crate::conversation::Conversation;
 use crate::timeline::{Entry, Found};
 
-/// Where the new lines began when a conversation came in front.
+/// Where the unread messages started when a conversation became active.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Divider {
-    /// With that line.
+    /// At this key.
     At(Key),
-    /// Below the last line that was read.
+    /// After the last read entry.
     Below(ReadUpto),
 }
 
 impl Conversation {
-    /// Where the new lines begin now.
+    /// Where the unread messages start now.
     pub(super) fn beginning_of_news(&self) -> Option<Divider> {
         let first = self.news.first?;
         let Some(upto) = self.read_upto.clone() else { return Some(Divider::At(first)) };
-        // The servers may not know yet what was seen here.
+        // The servers may not know yet what was read here.
         let since = upto.since.max(self.read.unwrap_or(Key::MIN));
         Some(Divider::Below(ReadUpto { since, ..upto }))
     }
 }
 
 impl View {
-    /// The first of the lines that were new when a conversation came in front.
+    /// The first entry that was unread when a conversation became active.
     pub(crate) fn first_new_in(&self, conversation: &Conversation) -> Found {
         let me = self.me();
         let is_mine = |entry: &Entry| entry.who.as_ref().is_some_and(|(who, _)| *who == me);
@@ -40,7 +41,7 @@ impl View {
         match &conversation.divider {
             None => Found::Nowhere,
             Some(Divider::At(key)) => lines.first_from(*key, is_new),
-            // People who come or go are no news.
+            // Joins and leaves do not count as unread.
             Some(Divider::Below(upto)) => lines
                 .first_below(|key| upto.covers(key), |entry| entry.mid.is_some() && is_new(entry)),
         }

@@ -1,4 +1,4 @@
-//! Drafts: each belongs to its conversation, and outlives the program.
+//! Drafts, which belong to their conversations and survive a restart.
 
 use std::time::Duration;
 
@@ -10,13 +10,13 @@ use crate::grammar::password_at;
 use crate::kept::{Kept, Names};
 use crate::model::ConversationId;
 
-/// How soon a changed draft is kept.
+/// The delay before a changed draft is saved.
 const KEEP_AFTER: Duration = Duration::from_secs(1);
-/// Most people whose names are kept.
+/// The maximum number of conversation partners whose names are saved.
 const PEOPLE_MAX: usize = 100;
 
 impl View {
-    /// The text in the box, also while there is no conversation yet.
+    /// The composer's text, even while there is no conversation yet.
     pub fn draft(&self) -> &str {
         if let Some(ahead) = &self.ahead {
             return &ahead.draft;
@@ -41,7 +41,7 @@ impl View {
         }
     }
 
-    /// Goes on where the program before stopped, with what it had still to send.
+    /// Restores the previous run's state and its unsent messages.
     pub(super) fn take_up(&mut self, kept: Kept, left: Vec<Note>) {
         self.called_before = kept.names.me;
         self.taken_off.extend(kept.taken_off);
@@ -75,12 +75,12 @@ impl View {
         self.keep_at.get_or_insert(self.now + KEEP_AFTER);
     }
 
-    /// Has all drafts kept at once, for a program that ends.
+    /// Saves all drafts immediately, for a program that is exiting.
     pub fn keep(&mut self) {
         self.keep_at = None;
         let name = |conv: &ConversationId| self.conversations.get(conv).map(|c| c.name.clone());
         let front = self.front.and_then(|front| Some((front, name(&front)?)));
-        // A password that is being typed is not kept.
+        // Never save a password that is being typed.
         let is_kept = |draft: &str| !draft.is_empty() && password_at(draft).is_none();
         let drafts = self.conversations.iter().filter(|(_, c)| is_kept(&c.draft));
         let drafts = drafts.map(|(conv, c)| (*conv, c.name.clone(), c.draft.clone())).collect();
@@ -99,7 +99,7 @@ impl View {
         self.outputs.push_back(Output::Keep(kept.write()));
     }
 
-    /// Those with whom I talked last, and their names.
+    /// The most recent direct conversation partners, with their names.
     fn people_kept(&self) -> Vec<(AccountId, String)> {
         let all = self.conversations.iter().map(|(conv, c)| (c.visited, *conv));
         let mut all: Vec<(u64, ConversationId)> = all.collect();
@@ -114,10 +114,10 @@ impl View {
     }
 }
 
-/// Put in on purpose: see `chatty_core::bugs`.
+/// A deliberately injected bug: see `chatty_core::bugs`.
 #[cfg(chatty_bugs)]
 impl View {
-    /// The draft in front goes along to the next conversation.
+    /// Carries the active draft over to the next conversation.
     pub(super) fn take_draft_along(&mut self, to: ConversationId) {
         let is_on = chatty_core::bugs::is_on(chatty_core::bugs::Bug::DraftFollows);
         let Some(from) = self.front.filter(|from| is_on && *from != to) else { return };

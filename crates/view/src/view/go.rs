@@ -1,4 +1,4 @@
-//! Which conversation is in front: the first one, the way to another, and what comes after leaving one.
+//! Navigation: the initial conversation, switching to another, and what follows leaving one.
 
 use chatty_core::client::Ask;
 use chatty_core::id::AccountId;
@@ -11,11 +11,12 @@ use crate::conversation::{Conversation, Standing};
 use crate::model::{ConversationId, EntryId, EntryKind};
 use crate::timeline::{Keep, LINES_ASIDE_MAX, LINES_MAX};
 
-/// Most rooms whose lines come by themselves. For the others the list tells what is new.
+/// The maximum number of rooms open for live events. For the others, the conversation list provides
+/// unread counts.
 const OPEN_MAX: usize = 32;
 
 impl View {
-    /// Goes to a conversation of the list, or to somebody who is seen in the one in front.
+    /// Switches to a listed conversation, or to a user who appears in the active one.
     pub(crate) fn go_to(&mut self, conv: ConversationId) {
         if let ConversationId::Person(account) = conv
             && account != self.me()
@@ -28,7 +29,7 @@ impl View {
         self.give_up_ahead();
     }
 
-    /// The name of somebody who is in the conversation in front, or spoke there.
+    /// The nickname of a member or author in the active conversation.
     fn nick_seen(&self, account: AccountId) -> Option<String> {
         let front = self.conversations.get(&self.front?)?;
         let here = front.crowd.people.iter().find(|person| person.account == account);
@@ -39,7 +40,7 @@ impl View {
         here.map(|person| person.nick.clone()).or_else(spoke)
     }
 
-    /// Puts a conversation in front. Only its person does that, and the program once, at the beginning.
+    /// Makes a conversation active. Only the user does this, apart from once at startup.
     pub(crate) fn go(&mut self, conv: ConversationId) {
         self.visits += 1;
         self.back_to = None;
@@ -68,7 +69,8 @@ impl View {
         self.changed = true;
     }
 
-    /// Its person went elsewhere. If he was put out of a room, it was in the list only to tell him why.
+    /// Handles switching away from a conversation. A room that the user was removed from was listed
+    /// only to show them why.
     fn put_aside(&mut self, conv: ConversationId, lowest: Option<EntryId>) {
         let is_used = self.is_used(conv);
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
@@ -88,7 +90,7 @@ impl View {
         }
     }
 
-    /// Has the lines of a conversation sent, if they are not yet.
+    /// Requests a conversation's entries, if they are not loaded yet.
     pub(crate) fn open(&mut self, conv: ConversationId) {
         let Some(conversation) = self.conversations.get_mut(&conv) else { return };
         if conversation.standing != Standing::Listed {
@@ -106,7 +108,7 @@ impl View {
         }
     }
 
-    /// Closes the rooms that were not in front for the longest time.
+    /// Closes the least recently active rooms over the limit.
     fn close_idle(&mut self) {
         let is_open = |(conv, c): &(&ConversationId, &Conversation)| {
             matches!(conv, ConversationId::Room(_))
@@ -116,7 +118,7 @@ impl View {
         let mut open: Vec<(u64, ConversationId)> =
             self.conversations.iter().filter(is_open).map(|(conv, c)| (c.visited, *conv)).collect();
         open.sort_unstable();
-        // Somebody may go through many while no server answers. Then all are opened at once.
+        // A user may visit many rooms while offline, which then all open at once.
         let over = (open.len() + 1).saturating_sub(OPEN_MAX);
         for (_, conv) in open.into_iter().take(over) {
             let (ConversationId::Room(room), Some(conversation)) =
@@ -130,7 +132,7 @@ impl View {
         }
     }
 
-    /// The first conversation of a session: where its account left off, or the landing.
+    /// Opens a session's first conversation: where the account left off, or the landing room.
     pub(super) fn land(&mut self) {
         if let Some(front) = self.front {
             if let Some(conversation) = self.conversations.get_mut(&front)
@@ -152,12 +154,12 @@ impl View {
         }
     }
 
-    /// Goes to a room by its name, as a member.
+    /// Joins a room by name and switches to it.
     pub(crate) fn join(&mut self, name: &str) {
         let conv = self.room_called(name);
         let conversation = self.conversation(conv, name);
         (conversation.standing, conversation.mode) = (Standing::Opening, Mode::Join);
-        // The servers say which room has that name now: the old one may be deleted.
+        // Let the servers resolve the name, because the old room may have been deleted.
         conversation.has_its_id = false;
         self.go(conv);
         self.close_idle();
@@ -172,10 +174,10 @@ impl View {
         }
         let conv = self.room_called(name);
         self.stop_leaving(conv);
-        // A room that was left before this start may still be in front. Then it is only looked at.
+        // A room that was left before this run may still be active. It is then only watched.
         let is_in = |c: &Conversation| match c.standing {
             Standing::Out(_) => false,
-            // A room that is being joined counts, too. Old servers do not tell the rooms.
+            // A room being joined also counts. Old servers do not send the room list.
             _ => c.told.is_some() || c.mode == Mode::Join || self.following == Following::No,
         };
         match self.conversations.get(&conv) {
@@ -185,7 +187,8 @@ impl View {
         }
     }
 
-    /// Somebody who goes back to a room before he has left it joins it again. The answer to the leaving is ignored.
+    /// Returning to a room before the leave completes joins it again. The response to the leave is
+    /// ignored.
     fn stop_leaving(&mut self, conv: ConversationId) {
         for (of, asked) in self.asked.values_mut() {
             if *of == conv && *asked == Asked::Leave {
@@ -204,8 +207,8 @@ impl View {
         self.type_ahead(nick.to_owned());
     }
 
-    /// Goes to a conversation that calls, or else to one with new lines; of several to the one that has waited longest.
-    /// Once it is known that nothing is new any more, goes back to where its person was before.
+    /// Switches to a conversation with mentions, or else with unread messages, the longest waiting
+    /// first. Once nothing is known to be unread, returns to where the user started.
     pub(crate) fn go_to_news(&mut self) {
         let with_news = self.conversations.iter().filter(|(conv, c)| {
             let calls_all_the_same = matches!(conv, ConversationId::Room(_)) && c.news.calls > 0;
@@ -217,14 +220,14 @@ impl View {
         let next = next.map(|(conv, _)| *conv);
         let back = self.back_to.filter(|_| self.knows_news());
         let Some(to) = next.or(back) else { return };
-        // There is no way back from there.
+        // Returning clears the way back.
         let back_to = next.and(self.back_to.or(self.front));
         self.go(to);
         self.back_to = back_to;
         self.give_up_ahead();
     }
 
-    /// Goes to where its person was last before that conversation, which is gone or being left.
+    /// Switches to the last active conversation other than this one, which is gone or being left.
     pub(crate) fn go_from(&mut self, left: ConversationId) {
         let others = self.conversations.iter().filter(|(conv, _)| **conv != left);
         let last = others.max_by_key(|(_, c)| c.visited);
@@ -249,7 +252,8 @@ impl View {
             ConversationId::Room(room) if self.out_of(conv).is_none() => {
                 let room = conversation.said(room);
                 self.ask(conv, Asked::Leave, Ask::Close { room, mode: CloseMode::Leave });
-                // At once, or else what is typed until the answer comes would be gone with the room.
+                // Switch immediately, or text typed before the response would disappear with the
+                // room.
                 if self.front == Some(conv) {
                     self.go_from(conv);
                 }
@@ -265,12 +269,13 @@ impl View {
             }
         }
         if self.front != front && self.logs_in() {
-            // What waits for the login was typed in the room that is left.
+            // The input waiting for the login was typed in the room being left.
             self.give_up_ahead();
         }
     }
 
-    /// A room is left. A draft that was begun there meanwhile is kept, and is said in no other room.
+    /// Handles a completed leave. A draft started there meanwhile is kept, and is not sent to any
+    /// other room.
     pub(crate) fn was_left(&mut self, conv: ConversationId) {
         let front = self.front;
         let conversation = self.conversations.get_mut(&conv);
@@ -285,7 +290,7 @@ impl View {
         }
     }
 
-    /// A conversation is gone. Its person goes back to the one before, or if there is none, to the landing.
+    /// Removes a conversation, and switches to the previous one or else the landing room.
     pub(crate) fn take_away(&mut self, conv: ConversationId) {
         self.forget(conv);
         if self.front == Some(conv) {

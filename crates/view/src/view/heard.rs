@@ -1,4 +1,4 @@
-//! What the servers tell: events, lines, and facts of features.
+//! Handles what the servers send: client events, timeline entries and feature updates.
 
 use chatty_core::chat::features::Tell as _;
 use chatty_core::chat::features::doors::RoomIs;
@@ -81,7 +81,7 @@ impl View {
         self.changed = true;
     }
 
-    /// I logged in as another account: nothing that was here belongs to it.
+    /// Clears all state after a login to another account.
     fn begin_anew(&mut self) {
         self.conversations.clear();
         self.taken_off.clear();
@@ -141,11 +141,12 @@ impl View {
         };
         let nick = entry.who.as_ref().map(|(_, nick)| nick.clone()).unwrap_or_default();
         let front = self.front;
-        // While nobody sees the page, its lowest line does not count: who comes back finds the newest ones.
+        // While the front end is hidden its scroll position does not count, so a returning user
+        // finds the newest entries.
         let lowest = self.lowest.filter(|_| self.is_seen(conv));
         let conversation = match conv {
             ConversationId::Room(room) if !self.conversations.contains_key(&conv) => {
-                // Opened by a program beside this view, or else a room that was just closed.
+                // Either a program opened it outside this view, or the room was just closed.
                 let Some(name) = self.client.room_name(room).map(str::to_owned) else { return };
                 self.conversation(conv, &name)
             }
@@ -185,7 +186,8 @@ impl View {
         }
     }
 
-    /// Where a line is shown; `None` for a change of name, which belongs to no room.
+    /// The conversation that shows an entry, or `None` for a nickname change, which belongs to no
+    /// room.
     pub(super) fn conv_of(&self, line: &chatty_core::session::Line) -> Option<ConversationId> {
         match line.event.body()? {
             Body::Direct(direct) if line.event.actor == self.me() => {
@@ -197,10 +199,11 @@ impl View {
         }
     }
 
-    /// Somebody changed his name. It is told where he is seen.
+    /// Shows a nickname change where that user is visible.
     fn on_renamed(&mut self, line: &chatty_core::session::Line, entry: Entry) {
         let account = line.event.actor;
-        // If the servers tell of a conversation, its name is theirs: this line may be late, with an older name.
+        // If the servers list the conversation, use their name for it: this event may be late and
+        // carry an older one.
         if let Some(conversation) = self.conversations.get_mut(&ConversationId::Person(account))
             && conversation.told.is_none()
             && let Some(Body::Nick(body)) = line.event.body()
@@ -217,10 +220,10 @@ impl View {
     }
 }
 
-/// Put in on purpose: see `chatty_core::bugs`.
+/// A deliberately injected bug: see `chatty_core::bugs`.
 #[cfg(chatty_bugs)]
 impl View {
-    /// The ticket of a line on its way that says the same.
+    /// The ticket of an outgoing message with the same text.
     fn own_by_text(&self, conv: ConversationId, text: &str) -> Option<chatty_core::client::Ticket> {
         let lines = &self.conversations.get(&conv)?.lines;
         let says = |ticket: &chatty_core::client::Ticket| {
@@ -230,7 +233,7 @@ impl View {
     }
 }
 
-/// The name of the person to whom a direct message of mine went.
+/// The recipient's nickname in one of the user's own direct messages.
 fn other_nick(line: &chatty_core::session::Line) -> String {
     match line.event.body() {
         Some(Body::Direct(direct)) => direct.to_nick,

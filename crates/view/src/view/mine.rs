@@ -1,4 +1,4 @@
-//! What the account has: its rooms and conversations, as the servers tell it, and who is in them.
+//! The account's conversation list as the servers report it, and the rooms' member lists.
 
 use chatty_core::chat::features::mine::{Follow, Mine, With};
 use chatty_core::chat::features::people::{People, State, Watch};
@@ -11,7 +11,7 @@ use crate::conversation::{Conversation, Standing, room_of};
 use crate::model::ConversationId;
 
 impl View {
-    /// Asks what this account has, on behalf of the conversation in front, or of the first one to be there.
+    /// Follows the account, on behalf of the active or initial conversation.
     pub(crate) fn ask_what_there_is(&mut self) -> ConversationId {
         let front = self.front.unwrap_or(ConversationId::Room(RoomId::public(&self.landing)));
         self.ask_feature(front, Asked::Follow, &Follow {});
@@ -20,7 +20,7 @@ impl View {
         front
     }
 
-    /// The servers' word on what this account has, and what is new in it.
+    /// Applies an update of the account's conversations and unread counts.
     pub(super) fn on_mine(&mut self, mine: Mine) {
         let last_ticket = Ticket(self.last_ticket);
         let Mine { conversations, gone, read_upto, later } = mine;
@@ -56,7 +56,7 @@ impl View {
             conversation.read_upto = read_upto.iter().find(|upto| upto.room == told.room).cloned();
             let is_later = conversation.last < last;
             conversation.last = conversation.last.max(last);
-            // It was gone and is told again: I went in on another device.
+            // It was gone and is listed again, so the user rejoined on another device.
             let was_out = matches!(conversation.standing, Standing::Out(_));
             let is_back = was_out && conversation.told.is_none();
             if is_back {
@@ -66,8 +66,9 @@ impl View {
             if is_back && self.front == Some(conv) {
                 self.open(conv);
             }
-            // For rooms that are not open here, this is the only way to hear of a call. What comes first about a room
-            // was there before. The next server tells everything again: only what the one before did not know is news.
+            // For rooms that are not open here, this is the only source of notifications. A room's
+            // first update describes earlier messages. The next server resends everything, and only
+            // what the previous one did not know is new.
             let is_first = self.following != Following::Yes || is_awaited;
             let is_news = is_known && (is_later || !is_first);
             let Some(newest) = told.newest.filter(|_| is_news) else { continue };
@@ -91,8 +92,8 @@ impl View {
         }
     }
 
-    /// The account does not have these any more, and they leave the list. One that is in front, or has a draft or a
-    /// line on its way, stays with nothing new in it.
+    /// Removes conversations that the account no longer has. One that is active or has a draft or
+    /// an outgoing message stays, with no unread messages.
     fn take_off(&mut self, is_gone: impl Fn(&ConversationId, &Conversation) -> bool) {
         let all = self.conversations.iter().filter(|(conv, c)| is_gone(conv, c));
         let gone: Vec<ConversationId> = all.map(|(conv, _)| *conv).collect();
@@ -108,16 +109,17 @@ impl View {
         }
     }
 
-    /// Whether a conversation is in front, or has a draft or a line on its way.
+    /// Whether a conversation is active, or has a draft or an outgoing message.
     pub(super) fn is_used(&self, conv: ConversationId) -> bool {
         let has_draft = self.conversations.get(&conv).is_some_and(|c| !c.draft.is_empty());
         has_draft || self.front == Some(conv) || self.saying.values().any(|of| *of == conv)
     }
 
-    /// Whether the servers count new lines, or this session.
+    /// Records whether the servers or this session count unread messages.
     pub(crate) fn followed(&mut self, following: Following) {
         self.following = following;
-        // What a server that died was asked is asked again, and old answers may come first: only the newest counts.
+        // Requests are resent after a failover, and old responses may arrive first. Only the newest
+        // counts.
         let is_asked_again = self.asked.values().any(|(_, asked)| *asked == Asked::Follow);
         if following == Following::Yes && !is_asked_again {
             self.forget_untold();
@@ -125,8 +127,9 @@ impl View {
         self.land();
     }
 
-    /// Everything that the account has was told anew. What only an earlier server told is gone since. What a slow disk
-    /// will tell later stays, with its known news, and so do open rooms that this server does not name.
+    /// After a complete list, removes the conversations that only an earlier server reported. Those
+    /// still loading keep their known counts, and open rooms stay even if this server does not list
+    /// them.
     fn forget_untold(&mut self) {
         let (follow, me, awaited) = (self.follow, self.me(), self.awaited.clone());
         self.take_off(|conv, c| {
@@ -136,12 +139,13 @@ impl View {
         });
     }
 
-    /// Whether a server has told of all that is new.
+    /// Whether a server has sent all unread counts.
     pub(super) fn knows_news(&self) -> bool {
         self.following != Following::Asked && self.awaited.is_empty()
     }
 
-    /// If I am here again after I was shown as away, another device said so: the next server is not told otherwise.
+    /// Clears the away status if another device ended it, so that it is not sent to the next
+    /// server.
     pub(super) fn see_myself(&mut self, people: &People) {
         let me = self.me();
         match people.people.iter().find(|person| person.account == me).map(|me| &me.state) {
@@ -153,8 +157,8 @@ impl View {
         }
     }
 
-    /// Asks for the people of a room, once at each server. If the room was open before, asks for its topic, too: after
-    /// a long outage only messages are read again.
+    /// Subscribes to a room's member list, once per server. If the room was open before, also
+    /// requests its topic, because after a long outage only messages are refetched.
     pub(crate) fn watch(&mut self, conv: ConversationId) {
         let (ConversationId::Room(room), Some(conversation)) =
             (conv, self.conversations.get_mut(&conv))

@@ -1,4 +1,5 @@
-//! What was seen: a line is read once it was on a screen that somebody looked at, and the servers are told so.
+//! Read markers: an entry is read once it has been on a visible screen, which is reported to the
+//! servers.
 
 use std::time::Duration;
 
@@ -11,40 +12,43 @@ use crate::asked::Asked;
 use crate::conversation::room_of;
 use crate::model::{ConversationId, EntryId};
 
-/// How soon the servers are told what was seen, all at once.
+/// The delay for batching read markers.
 const MARK_AFTER: Duration = Duration::from_millis(300);
-/// Marks that were younger than this when a server was lost are told again to the next one: the lost one may not have
-/// told the others.
+/// Markers younger than this when a server is lost are sent again to the next, because the lost one
+/// may not have broadcast them.
 const MARK_AGAIN: Duration = Duration::from_secs(90);
 
 impl View {
-    /// Whether somebody sees the last lines of a conversation now.
+    /// Whether the user is looking at a conversation now.
     pub(crate) fn is_seen(&self, conv: ConversationId) -> bool {
         self.sees == Visibility::Visible && self.front == Some(conv)
     }
 
-    /// Somebody looks again, or nobody does any more. Lines that came while nobody looked are new.
+    /// Handles the front end becoming visible or hidden. Messages that arrived while it was hidden
+    /// are unread.
     pub(super) fn look_up(&mut self, sees: Visibility) {
         let is_back = self.sees == Visibility::Hidden && sees == Visibility::Visible;
         self.sees = sees;
         let front = self.front.filter(|_| is_back);
         if let Some(conversation) = front.and_then(|front| self.conversations.get_mut(&front))
             && let Some(first) = conversation.news.first
-            // The servers may not know yet what was seen before.
+            // The servers may not know yet what was read before.
             && conversation.read.is_none_or(|read| read < first)
         {
             conversation.divider = conversation.beginning_of_news();
         }
     }
 
-    /// The conversation that is seen, and up to which key all of it was on the screen if that line is the lowest.
+    /// The visible conversation, and the key up to which it has been seen if this entry is the
+    /// lowest on screen.
     fn seen_by(&self, lowest: EntryId) -> Option<(ConversationId, Key)> {
         let front = self.front.filter(|front| self.is_seen(*front))?;
         let lines = &self.conversations.get(&front)?.lines;
         Some((front, lines.seen_upto(lowest, |entry| self.is_wanted(entry))?))
     }
 
-    /// Lines came above the lowest one on the screen, or got their place there.
+    /// Advances the read position after entries were inserted or positioned above the lowest one on
+    /// screen.
     pub(super) fn look_on(&mut self) {
         let seen = self.lowest.and_then(|lowest| Some((lowest, self.seen_by(lowest)?)));
         if let Some((lowest, (front, key))) = seen
@@ -54,7 +58,7 @@ impl View {
         }
     }
 
-    /// That line was the lowest on the screen.
+    /// Records that this entry was the lowest on screen.
     pub(crate) fn shown(&mut self, id: EntryId) {
         self.lowest = Some(id);
         let Some((front, key)) = self.seen_by(id) else { return };
@@ -74,7 +78,7 @@ impl View {
         }
     }
 
-    /// Tells the servers what was seen.
+    /// Sends the read markers to the server.
     pub(crate) fn mark(&mut self) {
         if self.client.server().is_none() {
             return; // said again at the next one
@@ -84,7 +88,8 @@ impl View {
         for (conv, conversation) in &mut self.conversations {
             let is_told =
                 conversation.marked.is_some_and(|(key, _)| Some(key) >= conversation.read);
-            // Servers count all lines above a mark as read, so those that came late have to be seen first.
+            // Servers count everything before a marker as read, so late messages must be seen
+            // first.
             if is_told || conversation.late.is_some() {
                 continue;
             }
@@ -100,7 +105,8 @@ impl View {
         }
     }
 
-    /// Marks from shortly before the outage are told again: a server that died may not have told the others.
+    /// Resends the markers from shortly before an outage, because a crashed server may not have
+    /// broadcast them.
     pub(super) fn mark_again(&mut self, outage: Duration) {
         let now = self.now;
         for conversation in self.conversations.values_mut() {

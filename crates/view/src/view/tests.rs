@@ -1,4 +1,5 @@
-//! A view against a server of a few lines: it says yes, and what a test lets it say.
+//! Tests of a view against a minimal fake server, which accepts requests and sends what each test
+//! dictates.
 
 mod connection;
 mod directory;
@@ -42,7 +43,7 @@ const COOK: AccountId = AccountId::new(2);
 const MATE: AccountId = AccountId::new(3);
 const MS: u64 = 1_700_000_000_000;
 
-/// Whether the server tells what an account has.
+/// Whether the server supports following an account.
 #[derive(Clone, Copy, PartialEq)]
 enum Age {
     Now,
@@ -56,33 +57,34 @@ struct Face {
     conn: Conn,
     age: Age,
     mine: Mine,
-    /// Who goes by which name.
+    /// The account for each nickname.
     names: Vec<(&'static str, AccountId)>,
-    /// Answers to who somebody is and to what I have, while they are on their way; `None`: they come at once.
+    /// Delayed responses to user lookups and follow requests. `None` means that they arrive
+    /// immediately.
     held: Option<Vec<Item>>,
-    /// An old name, and the room that it finds.
+    /// An old name, and the room that it resolves to.
     renamed: Option<(&'static str, &'static str)>,
-    /// A room that I am not in.
+    /// A room that the user is not in.
     outside: &'static str,
-    /// The topic of each room; empty: nobody is told it.
+    /// The topic of every room. If empty, topic requests are refused.
     topic: &'static str,
-    /// The last lines of each room that is opened, and the one that set its topic.
+    /// The recent entries of every opened room, also returned as its topic event.
     last: Vec<Sent>,
-    /// Lines that are there to be read: the newest page is the last.
+    /// The history pages to serve, newest last.
     pages: Vec<Vec<Sent>>,
-    /// Pages that were asked for when there were none: they are on their way.
+    /// Page requests that are pending because no page was available.
     reads: Vec<RequestId>,
     said: Vec<Send>,
     /// Rooms that were opened, and how.
     opens: Vec<(String, Mode)>,
-    /// What was asked of features that are answered by a mere yes.
+    /// The feature requests that were answered with a plain `Done`.
     asked: Vec<(u16, Vec<u8>)>,
-    /// The rooms of the cluster, if I own it.
+    /// The cluster's rooms, if the user owns it.
     places: Vec<Place>,
     marked: Vec<(RoomId, Key)>,
     calls: Vec<String>,
     kept: Vec<u8>,
-    /// Whom the server takes the next one for.
+    /// The account that the server assigns on the next attach.
     me: AccountId,
     /// The server's version.
     minor: u16,
@@ -92,7 +94,7 @@ fn room(name: &str) -> ConversationId {
     ConversationId::Room(RoomId::public(name))
 }
 
-/// An open room in which everybody writes.
+/// A public room in which everyone can post.
 fn open_room(name: &str) -> With {
     let (door, rank, silence) = (Door::Open, Rank::Member, String::new());
     With::Room { name: name.into(), door, rank, silence }
@@ -150,7 +152,7 @@ impl Face {
             calls: vec![],
             kept: vec![],
             me: ME,
-            // It finds rooms by their names alone.
+            // This version resolves rooms by name only.
             minor: FEATURES_SINCE,
         }
     }
@@ -159,14 +161,14 @@ impl Face {
         Time::from_micros(self.at * 1000)
     }
 
-    /// Lets this many milliseconds pass.
+    /// Advances time by this many milliseconds.
     fn pass(&mut self, ms: u64) {
         self.at += ms;
         self.view.handle_timeout(self.now());
         self.work();
     }
 
-    /// Its server is gone, and it goes on at the next.
+    /// Loses the server and fails over to the next.
     fn fails_over(&mut self) {
         let gone = Net::Disconnected(self.conn, "gone".into());
         self.view.handle(self.now(), Input::Net(gone));
@@ -190,12 +192,12 @@ impl Face {
         self.work();
     }
 
-    /// A server tells how a conversation is now.
+    /// Delivers an update of one conversation.
     fn is_told(&mut self, told: Told) {
         self.item(Item::Fact(Mine { conversations: vec![told], ..Mine::default() }.fact()));
     }
 
-    /// Does what the view says, until it has nothing more to say.
+    /// Handles the view's outputs until there are none left.
     fn work(&mut self) {
         while let Some(output) = self.view.poll_output() {
             match output {
@@ -232,11 +234,11 @@ impl Face {
                 let mine = Item::Fact(self.mine.fact());
                 self.hold([vec![mine], done(asked.request)].concat())
             }
-            // Nobody is there who could be put out.
+            // There is nobody to kick.
             Request::Feature(asked) if asked.number == Kick::NUMBER => {
                 refused_for(asked.request, Why::NoSuchPerson)
             }
-            // None of these rooms is mine.
+            // The user owns none of these rooms.
             Request::Feature(asked) if asked.number == DeleteRoom::NUMBER => {
                 vec![refused(asked.request, Code::Forbidden)]
             }
@@ -320,7 +322,7 @@ impl Face {
         }
     }
 
-    /// What comes now of an answer.
+    /// Returns a response, or holds it back if responses are delayed.
     fn hold(&mut self, answer: Vec<Item>) -> Vec<Item> {
         match &mut self.held {
             Some(held) => {
@@ -331,7 +333,7 @@ impl Face {
         }
     }
 
-    /// Who goes by that name, or has that account, if anybody does.
+    /// Looks up a user by nickname or account.
     fn who(&self, who: Who) -> Item {
         let typed = who.room.trim_start_matches('@');
         let is_he =
@@ -344,18 +346,18 @@ impl Face {
         Item::Participants(Participants { request, room, people, more: false })
     }
 
-    /// What was on its way is there.
+    /// Delivers the delayed responses.
     fn answers_come(&mut self) {
         self.held.take().into_iter().flatten().for_each(|item| self.item(item));
     }
 
-    /// The first page that was on its way is there.
+    /// Delivers the first pending page.
     fn page_comes(&mut self, lines: Vec<Sent>) {
         let (request, unreachable) = (self.reads.remove(0), vec![]);
         self.item(Item::Page(Page { request, lines, more: true, complete: true, unreachable }));
     }
 
-    /// Somebody says something; his name for it is `nth`.
+    /// Delivers a user's message with this ID.
     fn hears(&mut self, conv: ConversationId, who: AccountId, text: &str, mid: Mid) {
         self.seq += 1;
         let (nick, text) = (if who == ME { "bosun" } else { "cook" }.to_owned(), text.to_owned());
@@ -381,7 +383,7 @@ impl Face {
         self.item(Item::Event(Shown { line, late: false }));
     }
 
-    /// What was asked of that feature.
+    /// The requests sent for this feature.
     fn asked<F: Feature>(&self) -> Vec<F> {
         let asked = self.asked.iter().filter(|(number, _)| *number == F::NUMBER);
         asked.map(|(_, what)| postcard::from_bytes(what).unwrap()).collect()
@@ -401,7 +403,7 @@ impl Face {
     }
 }
 
-/// Something that the cook said to me, `at` milliseconds after the beginning.
+/// A direct message from the cook, `at` milliseconds after the start.
 fn from_cook(at: u64) -> Sent {
     let (nick, to_nick, text) = ("cook".to_owned(), "bosun".to_owned(), at.to_string());
     let body: Body = Direct { nick, to: ME, to_nick, text }.into();
@@ -426,7 +428,7 @@ fn refused(request: RequestId, code: Code) -> Item {
     Item::Refused(Refused { request, code, reason: "no".into(), retry_ms: 0 })
 }
 
-/// The same with the reason for it.
+/// A refusal with its detailed reason.
 fn refused_for(request: RequestId, why: Why) -> Vec<Item> {
     vec![Item::Fact(RefusedFor { request, why }.fact()), refused(request, why.into())]
 }

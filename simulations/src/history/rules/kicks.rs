@@ -1,4 +1,4 @@
-//! Somebody who was put out of a room says and hears nothing there.
+//! A kicked user neither posts nor receives anything in the room.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,14 +11,14 @@ use super::messages::end;
 use crate::history::facts::{Facts, Sight, SightKind};
 use crate::history::{Did, Op, Rule, Session, What};
 
-/// Somebody was put out of a room, or came in again: which session was told so, and from where in the history on it
-/// counts.
+/// A kick or a rejoin: the session that learned of it, and the index from which it counts.
 #[derive(Clone, Copy)]
 struct Change {
     session: Session,
     index: usize,
     key: Key,
-    /// Whether what stands behind it in its log was really said after it. That is not so if two runs made the log.
+    /// Whether later events of its log were really sent after it. That doesn't hold for a forked
+    /// log.
     ordered: bool,
 }
 
@@ -26,7 +26,7 @@ struct Change {
 struct Membership {
     kicks: Vec<Change>,
     joins: Vec<Change>,
-    /// Where in the history he was let in, and by what clock. Others need not have been shown that he joined.
+    /// The index and clock of each admission. Others may not have received the join.
     let_in: Vec<(usize, Hlc)>,
 }
 
@@ -47,7 +47,7 @@ fn members_of(facts: &Facts<'_>) -> Members {
         let session = *session;
         match did {
             Did::Joined { room, account, key } => {
-                // He was in from then on, whenever the others learnt of it.
+                // The user was a member from then on, whenever the others learned of it.
                 let index = index.min(facts.index_at(key.hlc));
                 let change = Change { session, index, key: *key, ordered: ordered(key) };
                 members.entry((*room, *account)).or_default().joins.push(change);
@@ -94,7 +94,7 @@ fn told_that_he_is_out(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-/// Anybody may read a page of a public room, but lines must not be shown to him unasked.
+/// Anyone may read a page of a public room, but a kicked user must not get messages pushed.
 fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
     let sessions: BTreeMap<AccountId, BTreeSet<Session>> =
         facts.accounts.iter().fold(BTreeMap::new(), |mut all, (session, account)| {
@@ -110,7 +110,7 @@ fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
             }
             let of_account = sessions.get(account).into_iter().flatten();
             if listener != *account {
-                // Another session hears what he must not.
+                // Another session receives something that the kicked user must not.
                 let is_out = |session: &Session| of.bars(sight, *session).is_some();
                 if of_account.copied().any(|session| is_out(&session)) {
                     found.judges(Rule::KickedHeard);
@@ -129,7 +129,8 @@ fn hears(facts: &Facts<'_>, members: &Members, found: &mut Found) {
     }
 }
 
-/// A server goes by what is on its disk, so a line that was said before anybody was shown the kick may stand after it.
+/// A server decides by what is on its disk, so a message sent before anyone received the kick may
+/// be ordered after it.
 fn says(facts: &Facts<'_>, members: &Members, found: &mut Found) {
     let mut said: BTreeMap<Identity, usize> = BTreeMap::new();
     for sent in facts.sent.values() {
@@ -154,7 +155,7 @@ fn says(facts: &Facts<'_>, members: &Members, found: &mut Found) {
 }
 
 impl Membership {
-    /// The kick after which that must not be shown to a session of his, and why.
+    /// The kick that forbids delivering this to one of the user's sessions, and why.
     fn bars(&self, sight: &Sight, session: Session) -> Option<(Change, &'static str)> {
         let follows = self.follows(sight.line.key, sight.index);
         let own = || self.was_shown(session, sight.index);
@@ -163,21 +164,21 @@ impl Membership {
             .or_else(|| own().map(|kick| (kick, "after that session was shown")))
     }
 
-    /// The kick that a line follows in its own log, unless he came in again after it.
+    /// The kick that precedes a message in its own log, unless the user rejoined afterwards.
     fn follows(&self, line: Key, index: usize) -> Option<Change> {
         let follows =
             |kick: &&Change| kick.ordered && kick.key.origin == line.origin && kick.key < line;
         self.kicks.iter().filter(follows).find(|kick| !self.is_back(kick, index)).copied()
     }
 
-    /// A kick of him that this session was shown before, unless he came in again after it.
+    /// A kick of the user that this session received earlier, unless they rejoined afterwards.
     fn was_shown(&self, session: Session, index: usize) -> Option<Change> {
         let shown = |kick: &&Change| kick.session == session && kick.index < index;
         self.kicks.iter().filter(shown).find(|kick| !self.is_back(kick, index)).copied()
     }
 
-    /// Whether he may have come in before that, at a place above a kick: then it may be shown to him later all the
-    /// same.
+    /// Whether the user may have rejoined before this index, with a key above the kick. Later
+    /// deliveries are then allowed.
     fn is_back(&self, kick: &Change, index: usize) -> bool {
         self.joins.iter().any(|join| join.key > kick.key && join.index < index)
             || self.let_in.iter().any(|(at, since)| *since >= kick.key.hlc && *at < index)

@@ -1,4 +1,4 @@
-//! What became of each message.
+//! The rules on the fate of each message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,13 +92,13 @@ fn millis(later: Time, earlier: Time) -> String {
     format!("{} ms", later.since(earlier).as_millis())
 }
 
-/// When the record ends.
+/// The time of the last operation.
 pub(super) fn end(facts: &Facts<'_>) -> Time {
     facts.history.ops.last().map(|op| op.at).unwrap_or_default()
 }
 
 pub(super) fn dirty_read(facts: &Facts<'_>, found: &mut Found) {
-    // If its server still has its disk, a line that it showed must be there.
+    // A delivered message must be in the final timelines if its server still has its disk.
     let mut reported = BTreeSet::new();
     for sight in &facts.sights {
         let identity = sight.line.identity(sight.room);
@@ -149,7 +149,7 @@ pub(super) fn overheard(facts: &Facts<'_>, found: &mut Found) {
 pub(super) fn minority_replicated(facts: &Facts<'_>, found: &mut Found) {
     for ((session, ticket), sent) in &facts.sent {
         for answer in &sent.answers {
-            // If a client says something again, the answer may name an event from before the cut.
+            // The answer to a resent message may name an event from before the partition.
             let is_older = |cut: &Cut| {
                 let from_ms = facts.history.began_ms + cut.from.as_micros() / 1000;
                 answer.key.is_some_and(|key| key.hlc.ms() < from_ms)
@@ -174,7 +174,7 @@ pub(super) fn minority_replicated(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-/// Whether the server could not reach a majority from when a message was said to its answer.
+/// Whether the server could not reach a majority between a message's sending and its answer.
 fn is_alone(facts: &Facts<'_>, cut: &Cut, sent: &Sent, server: Server, answered: Time) -> bool {
     let side = cut.sides.iter().find(|side| side.contains(&server)).map_or(1, BTreeSet::len);
     let during = cut.from <= sent.at && cut.until.is_none_or(|until| answered < until);
@@ -227,7 +227,8 @@ fn open_throughout(
             Did::Opened { room, .. } if first_said.get(room).is_none_or(|first| index < *first) => {
                 open.insert((*session, *room));
             }
-            // It was opened anew: older lines come with the answer, as many as it asked for.
+            // The room was reopened, so only as many older messages as requested come with the
+            // answer.
             Did::Opened { room, .. } | Did::Closed(room) => {
                 open.remove(&(*session, *room));
             }
@@ -240,7 +241,7 @@ fn open_throughout(
 
 pub(super) fn invented(facts: &Facts<'_>, found: &mut Found) {
     let mut answered = BTreeSet::new();
-    // How many messages of an account in a room may be there without an answer.
+    // How many unanswered messages of each account may exist in each room.
     let mut open: BTreeMap<(AccountId, RoomId), usize> = BTreeMap::new();
     for ((session, _), sent) in &facts.sent {
         answered.extend(sent.identity());

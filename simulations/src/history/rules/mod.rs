@@ -1,4 +1,4 @@
-//! The promises, each held against the facts.
+//! Checks a history against each consistency guarantee.
 
 mod kicks;
 mod messages;
@@ -14,21 +14,21 @@ use chatty_core::time::Time;
 use super::facts::Facts;
 use super::{History, Rule, Violation};
 
-/// Everything in a history that breaks a promise, in the order of [`Rule::ALL`].
+/// All violations in a history, in the order of [`Rule::ALL`].
 pub fn check(history: &History) -> Vec<Violation> {
     judge(history).broken
 }
 
-/// What came of holding a history against the promises.
+/// The result of checking a history.
 #[derive(Clone, Debug, Default)]
 pub struct Verdict {
-    /// Everything that breaks one, in the order of [`Rule::ALL`].
+    /// All violations, in the order of [`Rule::ALL`].
     pub broken: Vec<Violation>,
-    /// How often each rule had something to judge. If it never had, it has proven nothing.
+    /// How often each rule was exercised. A rule that never was has proven nothing.
     pub judged: BTreeMap<Rule, u64>,
 }
 
-/// Holds a history against the promises.
+/// Checks a history against all rules.
 pub fn judge(history: &History) -> Verdict {
     let facts = Facts::of(history);
     let mut found = Found::default();
@@ -56,7 +56,7 @@ pub fn judge(history: &History) -> Verdict {
     found.0
 }
 
-/// What was found so far.
+/// The results so far.
 #[derive(Default)]
 struct Found(Verdict);
 
@@ -65,7 +65,7 @@ impl Found {
         self.0.broken.push(Violation { rule, at, what });
     }
 
-    /// Tells that a rule had something to judge, which could have broken it.
+    /// Records a case in which a rule could have been violated.
     fn judges(&mut self, rule: Rule) {
         *self.0.judged.entry(rule).or_insert(0) += 1;
     }

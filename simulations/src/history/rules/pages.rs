@@ -1,4 +1,4 @@
-//! What a page says of itself.
+//! The rule on a history page's claim to be complete.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,8 +11,8 @@ use crate::history::facts::{Answer, Facts};
 use crate::history::write::seconds;
 use crate::history::{Did, Op, Rule, What};
 
-/// How shortly before a page something may be acknowledged that the page lacks though it is called complete. Frames
-/// that tell what servers hold take their time, and a silent link is noticed only after it.
+/// A complete page may lack messages acknowledged this recently. Frames that report what servers
+/// hold take time, and a silent link is only detected after this long.
 const RECENT: Duration = Duration::from_secs(3);
 
 /// [`Rule::Incomplete`].
@@ -35,7 +35,7 @@ pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
             let Some(place) = facts.places.get(&identity) else { continue };
             let is_old = |answer: &&Answer| answer.at + RECENT <= *asked && stands(facts, answer);
             let Some(answer) = sent.answers.iter().find(is_old) else { continue };
-            // In the end it may stand at the smaller key of an alias that no server had then.
+            // Its final position may be the smaller key of an alias that no server had at the time.
             let mut keys = sent.keys().chain([place.key]);
             let belongs = keys.all(|key| {
                 lowest.is_none_or(|low| low < key) && before.is_none_or(|before| key < before)
@@ -66,7 +66,7 @@ pub(super) fn incomplete(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-/// Whether something acknowledged must still be there: its server has its disk.
+/// Whether an acknowledged message must still exist, because its server kept its disk.
 fn stands(facts: &Facts<'_>, answer: &Answer) -> bool {
     !facts.is_disk_lost_after(answer.server, answer.since)
 }

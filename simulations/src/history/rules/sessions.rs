@@ -1,4 +1,4 @@
-//! What each session can rely on, from one server to the next.
+//! The session guarantees, which hold across failovers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,10 +14,11 @@ use crate::history::{Did, Op, Rule, Session, Shown, What};
 /// What a session knows of a room.
 #[derive(Default)]
 struct Known {
-    /// The messages that it was answered or shown, since when, and their keys if it was told them.
+    /// The messages that it had acknowledged or received, with the time and any keys that it was
+    /// given.
     wrote: BTreeMap<Identity, (BTreeSet<Key>, Time)>,
     saw: BTreeMap<Identity, (BTreeSet<Key>, Time)>,
-    /// For each log the highest key among these that was not far ahead, and of which message it is.
+    /// For each log, the highest of these keys that was not far in the future, and its message.
     highest: BTreeMap<Origin, (Key, Identity)>,
 }
 
@@ -39,7 +40,7 @@ impl Known {
     }
 }
 
-/// A page, as [`Did::Read`] tells of it.
+/// A page, as recorded by [`ClientOp::Read`].
 struct Page<'a> {
     session: Session,
     room: RoomId,
@@ -50,8 +51,8 @@ struct Page<'a> {
     more: bool,
 }
 
-/// [`Rule::ReadYourWrites`] or [`Rule::MonotonicReads`]: a page must have what its session knew before
-/// it asked for it.
+/// [`Rule::ReadYourWrites`] or [`Rule::MonotonicReads`]: a page must include what its session knew
+/// before the request.
 pub(super) fn pages(facts: &Facts<'_>, rule: Rule, found: &mut Found) {
     let mut known: BTreeMap<(Session, RoomId), Known> = BTreeMap::new();
     let mut stale: BTreeMap<Session, BTreeSet<Origin>> = BTreeMap::new();
@@ -119,7 +120,7 @@ fn missing_on(
         Rule::ReadYourWrites => (&known.wrote, "had been answered"),
         _ => (&known.saw, "had seen"),
     };
-    // This page had to have it, and has it: it could as well be missing.
+    // The rule is exercised if the page includes a message that it was required to include.
     let is_due = |(identity, (_, since)): (&Identity, &(_, Time))| {
         *since <= page.asked && there.contains(identity)
     };
@@ -131,7 +132,7 @@ fn missing_on(
         if there.contains(identity) || *since > page.asked {
             continue;
         }
-        // In the end it may stand at the smaller key of an alias that this server knew already.
+        // Its final position may be the smaller key of an alias that this server already knew.
         let place = facts.places.get(identity).map(|place| place.key);
         let mut all = keys.iter().copied().chain(place);
         let belongs = |key: Key| {
@@ -199,8 +200,8 @@ pub(super) fn writes_follow_reads(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-/// The logs that were missing on any server that may have taken a message: those that the attach before it named, and
-/// those until its last answer.
+/// The logs that were stale on any server that may have accepted a message: those reported by the
+/// attach before it and by every attach until its last answer.
 fn stale_meanwhile(
     facts: &Facts<'_>,
     session: Session,

@@ -1,4 +1,4 @@
-//! Shared settings: topics, names, and who is in a room.
+//! The rule on shared state: topics, names and room membership.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,19 +10,19 @@ use super::messages::end;
 use crate::history::facts::Facts;
 use crate::history::{Did, Op, Rule, Server, State, Subject, What};
 
-/// What is known of something that was set.
+/// What is known about one value.
 #[derive(Default)]
 struct Known {
-    /// Every change that anybody was told of.
+    /// Every change that any session was told of.
     told: BTreeMap<Key, String>,
-    /// The last one of those that are on a disk that still exists.
+    /// The last of those that is on a surviving disk.
     last: Option<Key>,
-    /// Changes that were asked for: they may have happened, though nobody was told.
+    /// Requested changes, which may have happened although nobody was told.
     asked: BTreeSet<String>,
 }
 
 impl Known {
-    /// Whether it may be that in the end.
+    /// Whether this is a possible final value.
     fn may_be(&self, value: &str) -> bool {
         let newest = self.told.range(self.last.unwrap_or(Key::MIN)..);
         let told: BTreeSet<_> = self.told.values().collect();

@@ -1,4 +1,4 @@
-//! The final timelines, and the order in which sessions saw what is in them.
+//! The rules on the final timelines and the order in which sessions saw their messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,20 +50,21 @@ pub(super) fn reordered(facts: &Facts<'_>, found: &mut Found) {
     }
 }
 
-/// Why a line may not have moved to its final place.
+/// Explains why a message's move to its final position is not allowed, if it isn't.
 fn moved(facts: &Facts<'_>, sight: &Sight, identity: &Identity) -> Option<String> {
     let (seen, place) = (sight.line.key, facts.places.get(identity)?.key);
-    // The event may be gone with the disk of the only server that had it; its sender repeated it.
+    // The event may have been lost with the only disk that had it, and then resent.
     let is_gone = facts.may_be_gone(sight.session, sight.index);
     if place > seen && !is_gone {
         return Some(format!("in the end it stands after that, at {place}"));
     }
-    // One log holds an id once: only another log's event can take its place.
+    // A log holds each ID once, so only another log's event can replace it.
     (place < seen && place.origin == seen.origin)
         .then(|| format!("in the end it stands elsewhere in the same log, at {place}"))
 }
 
-/// How much older than the newest shown line a line must be to count as late, in milliseconds.
+/// How many milliseconds older than the newest delivered message a message must be to count as
+/// late.
 const LATE_MS: u64 = 1000;
 
 /// [`Rule::Unmarked`].
@@ -76,7 +77,7 @@ pub(super) fn unmarked(facts: &Facts<'_>, found: &mut Found) {
         });
     let mut next = opened.next();
     for sight in facts.sights.iter().filter(|sight| sight.kind == SightKind::Told) {
-        // Somebody who comes in again begins anew.
+        // Reopening a room resets the comparison.
         while let Some((_, of)) = next.filter(|(index, _)| *index < sight.index) {
             newest.remove(&of);
             next = opened.next();

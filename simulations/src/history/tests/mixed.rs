@@ -1,5 +1,5 @@
-//! Bad histories of things that are not said in rooms: direct messages, shared settings, pages that are called
-//! complete, and people who are put out and come back.
+//! Bad histories beyond room messages: direct messages, shared state, pages that claim to be
+//! complete, and users who are kicked and rejoin.
 
 use chatty_core::id::{AccountId, RoomId};
 use chatty_core::session::Level;
@@ -13,7 +13,7 @@ use super::{
 
 const ANN_AND_BOB: RoomId = RoomId::new(70);
 
-/// The good history, with Ann's messages to Bob and what else happens at its end.
+/// The good history with a direct conversation between Ann and Bob, and these operations appended.
 fn with(mut put_in: Vec<What>) -> History {
     let mut history = history(super::good());
     history.directs = [(ANN_AND_BOB, [AccountId::new(100), AccountId::new(101)])].into();
@@ -34,7 +34,7 @@ fn judged(history: &History, rule: Rule) -> u64 {
 }
 
 #[test]
-fn a_message_to_one_person_that_another_is_shown_is_overheard() {
+fn direct_message_delivered_to_third_user_is_overheard() {
     let direct = Shown { account: AccountId::new(100), ..line(9) };
     let told = |who: usize| {
         let room = ANN_AND_BOB;
@@ -52,7 +52,7 @@ fn a_message_to_one_person_that_another_is_shown_is_overheard() {
 }
 
 #[test]
-fn a_message_to_one_person_that_he_is_not_shown_is_missed() {
+fn undelivered_direct_message_is_missed() {
     let direct = Shown { account: AccountId::new(100), ..line(9) };
     let room = ANN_AND_BOB;
     let (mid, key, level) = (direct.mid, Some(direct.key), Level::Stored);
@@ -73,8 +73,8 @@ fn a_message_to_one_person_that_he_is_not_shown_is_missed() {
 }
 
 #[test]
-fn what_was_stored_on_a_disk_that_was_lost_need_not_be_on_a_complete_page() {
-    // Ann repeats what went with the disk, after Eve read.
+fn complete_page_may_lack_message_from_lost_disk() {
+    // Ann resends what was lost with the disk, after Eve's read.
     let said = |lost: usize| {
         let again = Shown { key: key_of(90, 2), account: AccountId::new(100), ..line(9) };
         let answer = |level, key, server| {
@@ -118,7 +118,7 @@ fn set(topics: [&str; 3], mut before: Vec<What>) -> History {
 }
 
 #[test]
-fn what_was_set_last_is_what_it_is_in_the_end_on_all_servers() {
+fn last_change_wins_on_all_servers() {
     let told = || vec![topic("new", 60), topic("old", 50)];
     let good = set(["new"; 3], told());
     assert_eq!(check(&good), []);
@@ -126,7 +126,7 @@ fn what_was_set_last_is_what_it_is_in_the_end_on_all_servers() {
     only(&set(["old"; 3], told()), Rule::Shared, "the topic of lobby is \"old\" in the end");
     only(&set([""; 3], told()), Rule::Shared, "is \"\" in the end");
     only(&set(["new", "new", "old"], told()), Rule::Shared, "s3");
-    // Nobody was told of a change that was asked for.
+    // A change was requested, but nobody was told of it.
     let asks = || did(ANN, Did::Sets { subject: Subject::Topic(ROOM), value: "newer".into() });
     let asked = || [told(), vec![asks()]].concat();
     assert_eq!(check(&set(["newer"; 3], asked())), []);
@@ -136,7 +136,7 @@ fn what_was_set_last_is_what_it_is_in_the_end_on_all_servers() {
 }
 
 #[test]
-fn what_was_set_on_a_disk_that_was_lost_may_be_gone_with_it() {
+fn change_on_lost_disk_may_be_gone() {
     let lost = |server: usize| vec![topic("old", 50), topic("new", 60), What::DiskLost(server)];
     let again = vec![attached(BOB, 1), topic("old", 50)];
     assert_eq!(check(&set(["old"; 3], [lost(1), again].concat())), []);
@@ -144,7 +144,7 @@ fn what_was_set_on_a_disk_that_was_lost_may_be_gone_with_it() {
 }
 
 #[test]
-fn a_name_is_the_one_that_was_taken_last_and_members_are_alike() {
+fn last_name_wins_and_members_agree() {
     let account = AccountId::new(100);
     let named = |value: &str, at| {
         let (subject, key) = (Subject::Nick(account), key_of(at, 1));
@@ -163,29 +163,29 @@ fn a_name_is_the_one_that_was_taken_last_and_members_are_alike() {
     only(&in_the_end([Some("ann"), Some("ann"), None]), Rule::Shared, "s3");
 }
 
-/// Eve is shown her own kick, which is in another log than what follows.
+/// Eve receives Eve's own kick, which is in a different log from the following messages.
 fn eves_kick() -> What {
     let (account, key) = (AccountId::new(102), key_of(25, 2));
     did(EVE, Did::Kicked { room: ROOM, account, key })
 }
 
 #[test]
-fn who_was_shown_that_he_is_put_out_is_shown_nothing_more_of_any_log() {
+fn user_who_received_own_kick_gets_nothing_from_any_log() {
     breaks(Rule::KickedHeard, "after that session was shown", 21, vec![eves_kick(), hears()]);
     super::keeps_all(21, vec![eves_kick(), opened(EVE, 26), hears()]);
     let before = vec![eves_kick(), opened(EVE, 24), hears()];
     breaks(Rule::KickedHeard, "after that session was shown", 21, before);
-    // He joined at a place above the kick before it came.
+    // The user rejoined with a key above the kick before it arrived.
     super::keeps_all(21, vec![join(102, 26), eves_kick(), hears()]);
     super::keeps_all(21, vec![opened(EVE, 26), eves_kick(), hears()]);
-    // At 100 ms, by its stamp.
+    // At 100 ms, by its timestamp.
     let joins_later = vec![eves_kick(), hears(), join(102, 100 << 16), opened(EVE, 26)];
     breaks(Rule::KickedHeard, "after that session was shown", 21, joins_later);
 }
 
 #[test]
-fn who_came_in_after_a_kick_hears_what_follows_it_though_he_learns_of_it_later() {
-    // Ann hears of it at once, Eve's server is cut off: there she leaves and comes in again.
+fn rejoined_user_may_receive_messages_despite_late_kick() {
+    // Ann learns of the kick at once. Eve's server is cut off, and Eve leaves and rejoins there.
     let knows = || vec![kick(102, 25, 1), opened(EVE, 26)];
     let (account, key) = (AccountId::new(102), key_of(25, 1));
     let hears_of_it = did(EVE, Did::Kicked { room: ROOM, account, key });
@@ -199,7 +199,7 @@ fn hears() -> What {
 }
 
 #[test]
-fn what_others_hear_meanwhile_is_what_a_kick_is_judged_by() {
+fn kick_rule_is_exercised_by_deliveries_to_others() {
     let here = |put_in| judged(&super::with(20, put_in), Rule::KickedHeard);
     assert_eq!(here(vec![]), 0);
     assert_eq!(here(vec![kick(102, 25, 1)]), 2, "Ann and Bob are shown a line after it");
@@ -210,8 +210,9 @@ fn what_others_hear_meanwhile_is_what_a_kick_is_judged_by() {
 }
 
 #[test]
-fn who_comes_in_again_is_shown_what_is_late_as_new() {
-    // Bob is shown a line of a later millisecond, leaves, and comes in again before an older one comes.
+fn reopening_room_resets_late_marking() {
+    // Bob receives a message from a later millisecond, leaves, and rejoins before an older one
+    // arrives.
     let found = |comes_in_again: Option<What>| {
         let newer = super::line_at(5, key_of(1001 << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
@@ -230,8 +231,8 @@ fn who_comes_in_again_is_shown_what_is_late_as_new() {
 }
 
 #[test]
-fn nothing_is_late_and_nothing_follows_by_a_stamp_far_ahead() {
-    // Ann and Bob are shown a line of a clock that is ahead; then both are shown the third message.
+fn far_future_timestamp_affects_neither_lateness_nor_ordering() {
+    // Ann and Bob receive a message from a clock that is ahead, and then the third message.
     let found = |ahead_ms: u64| {
         let newer = super::line_at(5, key_of(ahead_ms << 16, 2));
         let (mid, key, level) = (newer.mid, Some(newer.key), Level::Replicated);
@@ -248,7 +249,7 @@ fn nothing_is_late_and_nothing_follows_by_a_stamp_far_ahead() {
 }
 
 #[test]
-fn what_is_not_said_in_rooms_is_written_too() {
+fn shared_state_operations_are_printed() {
     let subject = Subject::Topic(ROOM);
     let ops = vec![did(ANN, Did::Sets { subject, value: "tea".into() }), topic("tea", 50)];
     let text = with(ops.into_iter().chain(states(["tea"; 3])).collect()).to_string();

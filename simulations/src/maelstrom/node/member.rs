@@ -1,4 +1,4 @@
-//! A node that knows who it is: its broadcast, its disk, and the clients that wait for that.
+//! An initialized node: its broadcast, its disk, and the clients that wait for that disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,27 +16,28 @@ use serde_json::Value;
 
 use super::Options;
 
-/// A node that knows who it is.
+/// A node after `init`.
 pub(super) struct Member {
     pub(super) name: String,
     pub(super) names: Vec<String>,
     pub(super) broadcast: Broadcast,
     pub(super) clock: Clock,
     pub(super) disk: Disk,
-    /// Clients that wait for the fsync of an own event, by its number.
+    /// The clients that wait for the fsync of a local event, by sequence number.
     pub(super) waiting: BTreeMap<u64, (String, u64)>,
-    /// What is on the disk, in the order in which it came.
+    /// The values on the disk, in arrival order.
     pub(super) values: Vec<Value>,
-    /// The same, to take each value once.
+    /// The same values as text, for deduplication.
     texts: BTreeSet<String>,
 }
 
-/// The slot of the n-th node: node ids may be anything, and all nodes are told them in one order.
+/// The server name of the `n`th node. Node IDs are arbitrary, but all nodes receive them in the
+/// same order.
 fn slot_of(n: usize) -> Slot {
     Slot::new(format!("n{n}")).unwrap_or_else(|name| unreachable!("{name} is a slot"))
 }
 
-/// Node ids say nothing that could tell two runs of one node apart, and Maelstrom starts none again.
+/// Node IDs cannot distinguish two runs of a node, and Maelstrom never restarts one.
 fn origin_of(n: usize) -> Origin {
     Origin::new(n as u128 + 1)
 }
@@ -93,7 +94,7 @@ impl Member {
         self.names.get(usize::try_from(n).ok()?).cloned()
     }
 
-    /// A client's value becomes an event of the own log; its number.
+    /// Appends a client's value to the local log and returns its sequence number.
     pub(super) fn append(&mut self, now: Now, client: &str, text: String) -> u64 {
         let hlc = self.clock.stamp(now, Hlc::default());
         let seq = self.broadcast.next_seq();
@@ -104,7 +105,7 @@ impl Member {
             wall_ms: now.wall_ms,
             room: RoomId::public("broadcast"),
             actor: AccountId::new(0),
-            // One id for each stamp and node: no two values are one message.
+            // The ID is unique per timestamp and node, so no two values count as one message.
             mid: Mid::new((u128::from(hlc.bits()) << 64) | self.broadcast.server().bits()),
             kind: body.kind(),
             body: body.encode(),
@@ -112,7 +113,8 @@ impl Member {
         seq
     }
 
-    /// The values on the disk can be read now. Returns the clients who sent them, and their requests.
+    /// Makes a persisted batch's values readable. Returns the clients and request IDs to
+    /// acknowledge.
     pub(super) fn show(&mut self, batch: &Batch) -> Vec<(String, u64)> {
         let own = Log::of(Origin::new(self.broadcast.server().bits()));
         let mut answers = Vec::new();

@@ -1,4 +1,4 @@
-//! The page's drawings, each as lines of what was measured.
+//! The report's charts.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use crate::scale::plot::{Axis, Plot, Scale, Series};
 use crate::scale::{Cost, Times};
 
 impl Page<'_> {
-    /// The drawings, by name.
+    /// The charts, by name.
     pub(super) fn plots(&self) -> Vec<(&'static str, Plot)> {
         vec![
             ("copies", self.copies()),
@@ -18,7 +18,7 @@ impl Page<'_> {
         ]
     }
 
-    /// A value for each size, with servers that begin as real ones do.
+    /// One value per cluster size, for the real initial state.
     fn by_size(&self, feeds: &str, dying: bool, value: impl Fn(&Cost) -> f64) -> Vec<(f64, f64)> {
         let wanted = |cost: &&Cost| {
             let setting = &cost.setting;

@@ -1,4 +1,4 @@
-//! What the page says around its tables and drawings.
+//! The report's text around its tables and charts.
 
 pub(super) const BEGIN: &str = "\
 `scripts/scale` measures all of it and writes this page

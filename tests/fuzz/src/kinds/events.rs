@@ -1,4 +1,4 @@
-//! Events, and their bodies alone.
+//! Sample events and event bodies.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ every! {
     MERGES: Merge = Last First;
 }
 
-/// Each kind, what is left of an event, and one that this version does not know: kept and passed on.
+/// Each kind, an erased event, and an unknown kind, which is stored and forwarded.
 pub(super) fn values() -> Vec<Kind> {
     let mut named = Vec::new();
     for body in bodies() {
@@ -36,7 +36,7 @@ pub(super) fn known() -> BTreeSet<String> {
     bodies.chain(events).chain([Change::KIND, VOID, u16::MAX].map(name_of)).collect()
 }
 
-/// An input may be both: a body behind its kind, and an event.
+/// An input may be both a body after its kind and an event.
 pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
     let body = bytes.split_first().and_then(|(kind, body)| Body::decode((*kind).into(), body));
     let body = body.filter(|body| write_body(body) == bytes);
@@ -70,7 +70,7 @@ fn write_body(body: &Body) -> Vec<u8> {
     bytes
 }
 
-/// A change of a feature: no [`Body`].
+/// A feature's change, which is not a [`Body`].
 pub(super) fn change(seq: u64, merge: Merge) -> Event {
     let change = Change { nick: text("ann"), feature: 7, about: 8, merge, value: vec![1, 2] };
     Event { kind: Change::KIND, body: change.encode(), ..event(seq) }

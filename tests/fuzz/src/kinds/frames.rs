@@ -1,4 +1,4 @@
-//! Frames between servers.
+//! Sample frames between servers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ every! {
 
 const FIRST: &str = "first-hello";
 
-/// One of each kind; and the first of a connection, which is read by itself.
+/// One of each kind, plus a connection's first frame, which is decoded separately.
 pub(super) fn values() -> Vec<Kind> {
     let hellos: Vec<Hello> = STANDINGS.iter().map(|standing| hello(*standing)).collect();
     let first = hellos.iter().map(|hello| (text(FIRST), hello_body(hello)));
@@ -39,7 +39,7 @@ pub(super) fn known() -> BTreeSet<String> {
     known
 }
 
-/// An input is a frame, or the body of the first.
+/// An input is a frame, or the body of a connection's first frame.
 pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
     let mut kinds = number_of::<Frame>(bytes);
     let first = Hello::decode(bytes).ok().filter(|hello| hello_body(hello) == bytes);
@@ -47,7 +47,7 @@ pub(super) fn of(bytes: &[u8]) -> BTreeSet<String> {
     kinds
 }
 
-/// As a connection's first frame is read: its body without its kind.
+/// A connection's first frame as it is decoded: its body without its kind.
 fn hello_body(hello: &Hello) -> Vec<u8> {
     let mut body = Vec::new();
     Frame::Hello(hello.clone()).encode_body(&mut body);

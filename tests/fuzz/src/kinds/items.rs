@@ -1,4 +1,4 @@
-//! Items to a client.
+//! Sample items sent to a client.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Notes of a client's outbox.
+//! Sample records of a client's journal.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use super::{Kind, account, count, named, targets, text};
 
 named!(Note, name_of, KNOWN = Account Said Named Meant Done);
 
-/// Each note alone, and all of an outbox.
+/// Each record alone, and all of them together.
 pub(super) fn values() -> Vec<Kind> {
     let said = targets().into_iter().zip([Level::Stored, Level::Replicated].into_iter().cycle());
     let said = said.map(|(to, level)| Note::Said { nth: 1, to, text: text("hello"), level });

@@ -1,4 +1,4 @@
-//! Requests of a client.
+//! Sample client requests.
 
 use chatty_core::chat::features::{
     Close, History, Keep, Kick, ListRooms, Mark, Nick, Open, Role, Topic, Who,

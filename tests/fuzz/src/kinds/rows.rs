@@ -1,4 +1,4 @@
-//! Rows of a database.
+//! Sample database rows.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -21,7 +21,8 @@ named!(Found, found, FOUND = Events Place Keys Register Lost Head Disk Slot Sum 
 named!(RegisterKey, register,
     REGISTERS = Room Topic Member Role Nick Mark Direct Log Keep Floor Feature);
 
-/// The first row of each kind out of a database that a server's store wrote, and all of them.
+/// The first row of each kind from a database written by a server's store, and all of them
+/// together.
 pub(super) fn values() -> Vec<Kind> {
     let folder = TempDir::new().expect("a folder");
     let db = folder.path().join("db");
@@ -59,13 +60,13 @@ fn name_of(row: &Found) -> String {
     }
 }
 
-/// As [`next_row`] reads it.
+/// Encodes a row as [`next_row`] reads it.
 fn input_of(table: u8, key: &[u8], value: &[u8]) -> Vec<u8> {
     let length = |bytes: &[u8]| u8::try_from(bytes.len()).expect("a short row");
     [&[table, length(key)], key, &[length(value)], value].concat()
 }
 
-/// Everything that a store ever writes.
+/// Writes every kind of row that a store can write.
 fn write(db: &Path) {
     let mut store = FjallStore::open(db).expect("a database");
     let holder = |name, server| SlotHolder {
@@ -74,7 +75,7 @@ fn write(db: &Path) {
         generation: 1,
         minor: Some(3),
     };
-    // One at a time: together they would share a row, longer than an input has them.
+    // Commit one at a time. Together they would share a row that is too long for an input.
     for entry in entries() {
         store.commit(&Batch { entries: vec![entry], ..Batch::default() }).expect("a commit");
     }
@@ -91,7 +92,7 @@ fn write(db: &Path) {
     }
 }
 
-/// One event of each kind, and a topic that wins over another.
+/// One event of each kind, and a topic that supersedes another.
 fn entries() -> Vec<Entry> {
     let topic = Topic { nick: text("ann"), text: text("coffee") };
     let bodies = events::bodies().into_iter().chain([topic.into()]);

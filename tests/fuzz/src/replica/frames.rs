@@ -1,4 +1,4 @@
-//! Frames of a peer, made of likely values.
+//! Generates a peer's frames from likely values.
 
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ impl World {
                 Frame::Presence(PresenceUpdate { full, here, gone })
             }
             _ => match input.byte() {
-                // Few: what was found before means what it did.
+                // These use few byte values, so that existing corpus inputs keep their meaning.
                 0xfe.. => {
                     let log = self.log(input);
                     let event = EventId { log, seq: input.number(self.held(log)) };
@@ -88,7 +88,7 @@ impl World {
         Haves { haves: (0..1 + input.below(3)).map(|_| have(input)).collect() }
     }
 
-    /// Mostly those that come next, as the log's server would say them.
+    /// Usually the next events of a log, as its origin would send them.
     fn next_events(&mut self, input: &mut Input<'_>) -> (Log, u64, Vec<Arc<Event>>, u64) {
         let log = self.log(input);
         let (upto, before) = self.said.get(&log).copied().unwrap_or_default();
@@ -128,7 +128,7 @@ impl World {
     }
 }
 
-/// With a hole after the first.
+/// Numbers events with a hole after the first.
 const fn input_number(base: u64, nth: u64) -> u64 {
     if nth == 0 { base } else { base.wrapping_add(nth + 1) }
 }

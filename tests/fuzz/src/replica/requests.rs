@@ -1,4 +1,4 @@
-//! Requests of a client, made of likely values.
+//! Generates client requests from likely values.
 
 use chatty_core::chat::features::{
     Close, History, Keep, Kick, ListRooms, Mark, Nick, Open, Role, Topic, Who,
@@ -26,7 +26,7 @@ impl World {
         let plain = Plain { request };
         let choice = input.byte();
         match choice % 24 {
-            // Few: what was found before means what it did.
+            // These use few byte values, so that existing corpus inputs keep their meaning.
             _ if choice >= 0xf0 => numbered(request, input),
             0 => self.attach_request(input),
             1..=3 => {
@@ -105,7 +105,7 @@ impl World {
     }
 }
 
-/// What is asked of a feature by number: ids, names and small numbers, then zeros.
+/// A feature request built from ids, names and small numbers, padded with zeros.
 fn numbered(request: RequestId, input: &mut Input<'_>) -> Request {
     let part = |input: &mut Input<'_>| match input.byte() % 6 {
         0 => room(input).to_bytes().to_vec(),

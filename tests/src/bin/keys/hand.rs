@@ -1,4 +1,4 @@
-//! A person at the keyboard: letters at his pace, whether or not the screen keeps up.
+//! A simulated typist, who types at their own pace whether or not the screen keeps up.
 
 use std::time::{Duration, Instant};
 
@@ -6,17 +6,17 @@ use chatty_core::rng::Rng;
 
 use crate::window::{Window, shows};
 
-/// Least time from one letter to the next, and how much longer it may take, in milliseconds.
+/// The minimum time between two letters, and the maximum random extra, in milliseconds.
 const GAP_MS: u64 = 80;
 const MORE_MS: u64 = 80;
-/// Letters in a row of the box.
+/// The number of letters in one row of the composer.
 const ROW: usize = 20;
-/// Takes away what stands before the cursor in its line.
+/// Deletes the line before the cursor.
 const CLEAR: &str = "\x15";
 /// A letter that is not drawn within this time counts as lost.
 const LOST: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// A simulated user at the keyboard.
 pub struct Hand {
     rng: Rng,
     rows: u32,
@@ -27,7 +27,7 @@ impl Hand {
         Self { rng: Rng::new(seed), rows: 0 }
     }
 
-    /// Types this many letters. Returns how long each took to the screen.
+    /// Types this many letters and returns each one's latency.
     pub fn types(&mut self, window: &mut Window, letters: usize) -> Result<Vec<Duration>, String> {
         let mut times = Vec::new();
         while times.len() < letters {
@@ -37,8 +37,8 @@ impl Hand {
         Ok(times)
     }
 
-    /// Types a row of letters right after something has happened. It begins with a mark that is nowhere else on
-    /// the screen, by which its letters are found.
+    /// Types a row of letters right after `happens` has run. The row starts with a unique marker,
+    /// by which its letters are found on the screen.
     pub fn types_row(
         &mut self,
         window: &mut Window,

@@ -1,4 +1,5 @@
-//! How soon a key is on the screen of the full-screen terminal: `scripts/keys --help`, docs/performance.md.
+//! Measures keystroke latency in the full-screen terminal client. See `scripts/keys --help` and
+//! docs/performance.md.
 
 mod hand;
 mod people;
@@ -13,15 +14,16 @@ use clap::Parser;
 use people::Sizes;
 use phases::{Found, Memory, measure};
 
-/// Half of the keys are drawn within this…
+/// The limit for the median latency.
 const MEDIAN_MAX: Duration = Duration::from_millis(10);
-/// … and 99 of 100 within this.
+/// The limit for the 99th percentile.
 const MOST_MAX: Duration = Duration::from_millis(50);
-/// MiB that the second half of a way back through the history may add: the program holds a part of it only.
+/// How many MiB the second half of scrolling back may add. The program holds only part of the
+/// history.
 const GROWTH_MAX: f64 = 8.0;
-/// The history to compare with.
+/// The small baseline history.
 const FEW: Sizes = Sizes { rooms: 10, lines: 1000, people: 20 };
-/// Keys of each phase in a try.
+/// The number of keys per phase in a quick run.
 const FEW_KEYS: usize = 24;
 
 /// Measures the time from pressing a key until `chatty` has drawn it, with real servers and a real terminal:
@@ -76,7 +78,7 @@ fn main() -> ExitCode {
     code
 }
 
-/// Prints what was found; gives the bounds that are broken.
+/// Prints the results and returns the limits that were exceeded.
 fn report(sizes: Sizes, found: &Found) -> Vec<String> {
     let Sizes { rooms, lines, people } = sizes;
     println!("\n{rooms} rooms, one with {lines} lines and {people} people\n");
@@ -103,7 +105,7 @@ fn report(sizes: Sizes, found: &Found) -> Vec<String> {
     broken
 }
 
-/// The time that this many percent do not exceed.
+/// The given percentile of `times`.
 fn within(times: &[Duration], percent: usize) -> Duration {
     let mut times = times.to_vec();
     times.sort_unstable();
@@ -123,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn one_of_a_hundred_keys_may_take_longer() {
+    fn p99_ignores_one_outlier_in_a_hundred() {
         let mut times = vec![Duration::from_millis(1); 99];
         times.push(Duration::from_secs(1));
         let told = [50, 99, 100].map(|percent| within(&times, percent).as_millis());

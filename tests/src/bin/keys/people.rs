@@ -1,7 +1,9 @@
-//! Who else is in the cluster: the people who fill its rooms, and those who talk while keys are pressed.
+//! The other users of the cluster: those who fill its rooms, and those who chat during the
+//! measurement.
 //!
-//! Each of them is an account with a name and says his part of the lines, with many unanswered at a time. Then he
-//! joins and goes: two thousand who stay would take the processor from the one who is measured.
+//! Each is a named account that sends its share of the messages, with many in flight. It then joins
+//! and disconnects, because two thousand connected users would take CPU time from the client under
+//! test.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -14,38 +16,38 @@ use tokio::sync::Semaphore;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{interval, sleep};
 
-/// The room in front.
+/// The active room.
 pub const ROOM: &str = "harbour";
-/// The person who presses the keys.
+/// The user who presses the keys.
 pub const TYPIST: &str = "typist";
-/// What each line of the room in front begins with; its number follows.
+/// The prefix of each message in the active room, followed by its number.
 const LINE: &str = "line-";
 /// Digits of that number.
 const DIGITS: usize = 7;
-/// People who come at the same time.
+/// How many users connect concurrently.
 const AT_ONCE: usize = 64;
 /// Rooms joined in one session, which has at most 256 open.
 const ROOMS_AT_ONCE: usize = 200;
-/// How long a call waits for its answer: the servers are busy.
+/// The request timeout, which is long because the servers are busy.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Lines that people say in a second…
+/// The background traffic, in messages per second.
 pub const RATE: u32 = 500;
-/// … and how many people say them, each in his turn.
+/// How many users take turns sending it.
 const TALKERS: u32 = 5;
 
-/// How much there is.
+/// The size of the test data.
 #[derive(Clone, Copy, Debug)]
 pub struct Sizes {
-    /// Rooms, that in front among them.
+    /// The number of rooms, including the active one.
     pub rooms: usize,
-    /// Lines in the room in front.
+    /// The number of messages in the active room.
     pub lines: u64,
-    /// People in the room in front.
+    /// The number of users in the active room.
     pub people: usize,
 }
 
 impl Sizes {
-    /// The rooms besides the one in front.
+    /// The rooms other than the active one.
     fn others(self) -> impl Iterator<Item = String> {
         (1..self.rooms).map(|room| format!("room-{room:04}"))
     }
@@ -55,7 +57,7 @@ fn line(number: u64) -> String {
     format!("{LINE}{number:0DIGITS$} and a few words that somebody said")
 }
 
-/// The least number of a line in a text, if one is there.
+/// The lowest message number in a text, if any.
 pub fn first_line(text: &str) -> Option<u64> {
     let numbers = text.split(LINE).skip(1);
     numbers.filter_map(|rest| rest.get(..DIGITS)?.parse().ok()).min()
@@ -64,13 +66,13 @@ pub fn first_line(text: &str) -> Option<u64> {
 async fn come(cluster: &Cluster, nick: &str, identity: IdentityAt) -> Result<Chat, String> {
     let options =
         Options { nick: Some(nick.into()), identity, patience: PATIENCE, ..Options::default() };
-    // What they are told is of no interest.
+    // Their events are not needed.
     let (chat, _) =
         Chat::connect(cluster, options).await.map_err(|why| format!("{nick}: {why}"))?;
     Ok(chat)
 }
 
-/// Makes the rooms, their people and their lines, and an account that is a member of all rooms.
+/// Creates the rooms, users and messages, and an account that is a member of all rooms.
 pub async fn fill(cluster: &Cluster, sizes: Sizes, typist: &Path) -> Result<(), String> {
     let (next, turns) = (Arc::new(AtomicU64::new(1)), Arc::new(Semaphore::new(AT_ONCE)));
     let mut people = JoinSet::new();
@@ -100,7 +102,7 @@ pub async fn fill(cluster: &Cluster, sizes: Sizes, typist: &Path) -> Result<(), 
     count(cluster, sizes).await
 }
 
-/// Somebody says his part, joins his rooms and goes.
+/// One user sends their share, joins their rooms and disconnects.
 async fn live(cluster: &Cluster, sizes: Sizes, nth: usize, next: &AtomicU64) -> Result<(), String> {
     let nick = format!("p{nth:05}");
     let failed = |why: chatty_client::Failure| format!("{nick}: {why}");
@@ -116,7 +118,7 @@ async fn live(cluster: &Cluster, sizes: Sizes, nth: usize, next: &AtomicU64) -> 
         if left > 0 {
             chat.submit(to, &text, Level::Stored).await.map_err(failed)?;
         } else {
-            // They are taken in their order: with the last, all are.
+            // Messages are accepted in order, so waiting for the last covers all.
             chat.say(to, &text, Level::Stored).await.map_err(failed)?;
         }
     }
@@ -125,7 +127,7 @@ async fn live(cluster: &Cluster, sizes: Sizes, nth: usize, next: &AtomicU64) -> 
     Ok(())
 }
 
-/// Looks whether all lines are there.
+/// Waits until all rooms and messages exist.
 async fn count(cluster: &Cluster, sizes: Sizes) -> Result<(), String> {
     let chat = come(cluster, "counter", IdentityAt::Nowhere).await?;
     let began = Instant::now();
@@ -143,7 +145,7 @@ async fn count(cluster: &Cluster, sizes: Sizes) -> Result<(), String> {
     }
 }
 
-/// People who talk in the room in front until they are told to stop.
+/// Users who chat in the active room until they are stopped.
 pub struct Talk {
     began: Instant,
     is_over: Arc<AtomicBool>,
@@ -151,7 +153,7 @@ pub struct Talk {
 }
 
 impl Talk {
-    /// Begins, and goes on with the numbers of the lines.
+    /// Starts the traffic, continuing the message numbers.
     pub fn begin(runtime: &Runtime, cluster: &Cluster, sizes: Sizes) -> Result<Self, String> {
         let next = Arc::new(AtomicU64::new(sizes.lines + 1));
         let is_over = Arc::new(AtomicBool::new(false));
@@ -164,7 +166,7 @@ impl Talk {
         Ok(Self { began: Instant::now(), is_over, talkers })
     }
 
-    /// Ends it. Fails if too few lines were said.
+    /// Stops the traffic. Fails if too few messages were sent.
     pub fn end(self, runtime: &Runtime) -> Result<(), String> {
         self.is_over.store(true, Ordering::Relaxed);
         let seconds = self.began.elapsed().as_secs_f64();
@@ -180,7 +182,7 @@ impl Talk {
     }
 }
 
-/// Says a line in each of his turns. Returns how many.
+/// Sends a message on each tick and returns how many were sent.
 async fn talk(chat: Chat, next: Arc<AtomicU64>, is_over: Arc<AtomicBool>) -> Result<u32, String> {
     let mut turns = interval(Duration::from_secs(1) * TALKERS / RATE);
     let mut said = 0;
@@ -194,16 +196,16 @@ async fn talk(chat: Chat, next: Arc<AtomicU64>, is_over: Arc<AtomicBool>) -> Res
     Ok(said)
 }
 
-/// Tells at which server the typist is.
+/// Reports which server the typist is attached to.
 pub struct Watcher(Chat);
 
 impl Watcher {
-    /// Comes to the cluster.
+    /// Connects to the cluster.
     pub fn begin(runtime: &Runtime, cluster: &Cluster) -> Result<Self, String> {
         runtime.block_on(come(cluster, "watcher", IdentityAt::Nowhere)).map(Self)
     }
 
-    /// The one server where he is.
+    /// The one server that the typist is attached to.
     pub fn place(&self, runtime: &Runtime) -> Result<String, String> {
         let began = Instant::now();
         loop {

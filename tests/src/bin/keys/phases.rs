@@ -1,4 +1,4 @@
-//! What goes on while keys are pressed, and how long they take meanwhile.
+//! The phases of the benchmark: what happens in the background while keystroke latency is measured.
 
 use std::time::{Duration, Instant};
 
@@ -11,48 +11,48 @@ use crate::hand::Hand;
 use crate::people::{self, ROOM, Sizes, TYPIST, Talk, Watcher, first_line};
 use crate::window::{Window, shows};
 
-/// Letters pressed after each death of the server: those of two seconds.
+/// How many letters are typed after each server death: two seconds' worth.
 const AFTER_DEATH: usize = 16;
 /// Bytes pasted.
 const PASTE: usize = 1_000_000;
-/// Lines scrolled back at most; the program holds 5,000.
+/// The maximum number of messages scrolled back. The program holds 5,000.
 const BACK_MAX: u64 = 60_000;
-/// If a page was turned and nothing older is seen, the key is pressed again after this.
+/// How long to wait for older messages before pressing Page Up again.
 const AGAIN: Duration = Duration::from_millis(100);
-/// Time limit for something that is known to come.
+/// The timeout for something that is certain to happen.
 const LATE: Duration = Duration::from_secs(60);
 /// If nothing older is seen for this long, the beginning is reached, or the program is stuck.
 const STUCK: Duration = Duration::from_secs(10);
 
 const PAGE_UP: &str = "\x1b[5~";
 const ESCAPE: &str = "\x1b";
-/// To the end of the line, and takes all before that away.
+/// Moves to the end of the line and deletes everything before it.
 const CLEAR_ALL: &str = "\x05\x15";
 
 /// What was measured with one cluster.
 pub struct Found {
-    /// By phase, how long the keys took.
+    /// The keystroke latencies of each phase.
     pub keys: Vec<(&'static str, Vec<Duration>)>,
     pub memory: Memory,
-    /// How long it took until a paste stood in the box.
+    /// How long a paste took to appear in the composer.
     pub paste: Duration,
 }
 
-/// MiB that the program has.
+/// The program's memory use, in MiB.
 pub struct Memory {
     /// With the room open.
     pub begun: f64,
-    /// When half of the way back is done…
+    /// Halfway through scrolling back.
     pub half: f64,
-    /// … and all of it.
+    /// After scrolling back.
     pub back: f64,
-    /// Most of it at any time, pastes included.
+    /// The peak, including pastes.
     pub most: f64,
-    /// Lines scrolled back.
+    /// The number of messages scrolled back.
     pub lines: u64,
 }
 
-/// The program, the person before it, and the cluster, which ends last.
+/// The program, its typist and the cluster, which is dropped last.
 struct Desk {
     window: Window,
     hand: Hand,
@@ -113,7 +113,7 @@ impl Desk {
         self.window.look("chatty draws its screen", LATE, is_there)?;
         let began = Instant::now();
         loop {
-            // Before the list has come this does nothing.
+            // This has no effect until the room list has arrived.
             self.window.press(&format!("{CLEAR_ALL}/join {ROOM}\r"))?;
             let lines = |screen: &vt100::Screen| first_line(&screen.contents()).map(drop);
             match self.window.look("the lines of the room", Duration::from_secs(2), lines) {
@@ -124,7 +124,7 @@ impl Desk {
         }
     }
 
-    /// Kills the program's server again and again, each time with a row of letters right behind it.
+    /// Repeatedly kills the program's server and types a row right after each kill.
     fn fail_over(&mut self, keys: usize) -> Result<Vec<Duration>, String> {
         let mut times = Vec::new();
         while times.len() < keys {
@@ -142,13 +142,13 @@ impl Desk {
         Ok(times)
     }
 
-    /// The number of the first line on the screen.
+    /// The number of the first message on the screen.
     fn first_line(&self) -> Result<u64, String> {
         let first = |screen: &vt100::Screen| first_line(&screen.contents());
         self.window.look("lines of the room", LATE, first)
     }
 
-    /// Turns pages back. Gives the memory when half of that was done, and how many lines it was.
+    /// Pages back. Returns the memory use at the halfway point and the number of messages.
     fn scroll_back(&mut self, newest: u64) -> Result<(f64, u64), String> {
         let wanted = BACK_MAX.min(self.sizes.lines * 9 / 10);
         let (mut back, mut half, mut moved) = (0, None, Instant::now());
@@ -170,17 +170,17 @@ impl Desk {
         Ok((half.unwrap_or_default(), back))
     }
 
-    /// Goes back to the newest lines.
+    /// Returns to the newest messages.
     fn return_to(&mut self, newest: u64) -> Result<(), String> {
         self.window.press(ESCAPE)?;
-        // Something that the program said itself may stand below them.
+        // The program's own notices may appear below them.
         let about = newest.saturating_sub(100);
         self.window.look("the newest lines", LATE, |screen| {
             first_line(&screen.contents()).filter(|first| *first >= about).map(drop)
         })
     }
 
-    /// Pastes; tells how long it took until the end of it was on the screen.
+    /// Pastes a text and returns how long its end took to appear.
     fn paste(&mut self) -> Result<Duration, String> {
         const END: &str = "the end of the paste";
         // Terminals send a return for each end of a line.
@@ -190,7 +190,7 @@ impl Desk {
         self.window.press(&format!("\x1b[200~{text}{END}\x1b[201~"))?;
         self.window.look("the paste", LATE, |screen| shows(screen, END).then_some(()))?;
         let took = began.elapsed();
-        // A row of its own for what is typed behind it.
+        // Start a new row for what is typed next.
         self.window.press("\n")?;
         Ok(took)
     }

@@ -1,7 +1,8 @@
-//! The real `chatty` in a terminal of its own: keys go in, and the screen that its output makes can be read.
+//! Runs the real `chatty` in a pseudo-terminal, sends it keys and parses its screen.
 //!
-//! A letter counts as drawn when the screen shows the text that ends with it. Until then it waits in a queue, so
-//! that one can type on while the screen stands still, and each letter has a time of its own.
+//! A letter counts as drawn when the screen shows the text that ends with it. Until then it waits
+//! in a queue, so typing can continue while the screen is stalled and each letter gets its own
+//! latency.
 
 use std::collections::VecDeque;
 use std::fs::File;
@@ -15,18 +16,18 @@ use std::time::{Duration, Instant};
 use chatty_tests::inside;
 use nix::pty::{Winsize, openpty};
 
-/// A window in which the list, the lines and the people have room.
+/// A window large enough for the room list, the messages and the member list.
 const ROWS: u16 = 40;
 const COLUMNS: u16 = 120;
 
-/// See the module. Dropped, it ends the program.
+/// A pseudo-terminal running `chatty`. Dropping it ends the program.
 pub struct Window {
     child: Child,
     keys: File,
     seen: Arc<Seen>,
 }
 
-/// What the thread that reads shares with the one that types.
+/// The state shared between the reading thread and the typing thread.
 struct Seen {
     state: Mutex<State>,
     changed: Condvar,
@@ -34,15 +35,15 @@ struct Seen {
 
 struct State {
     terminal: vt100::Parser,
-    /// Texts that the screen shows once a letter is drawn, and when the letter was pressed.
+    /// The text that each pending letter will produce, and when it was pressed.
     waiting: VecDeque<(String, Instant)>,
-    /// How long letters took.
+    /// The latencies of drawn letters.
     took: Vec<Duration>,
     is_over: bool,
 }
 
 impl State {
-    /// Takes in what the program has written.
+    /// Processes the program's output.
     fn draw(&mut self, at: Instant, bytes: &[u8]) {
         self.terminal.process(bytes);
         while let Some((text, pressed)) = self.waiting.front()
@@ -54,7 +55,7 @@ impl State {
     }
 }
 
-/// Whether a text stands in some row.
+/// Whether any row contains the text.
 pub fn shows(screen: &vt100::Screen, text: &str) -> bool {
     screen.rows(0, COLUMNS).any(|row| row.contains(text))
 }
@@ -71,14 +72,14 @@ impl Window {
         let failed = |what: &str, why: &dyn std::fmt::Display| format!("{what}: {why}");
         let size = Winsize { ws_row: ROWS, ws_col: COLUMNS, ws_xpixel: 0, ws_ypixel: 0 };
         let pty = openpty(&size, None).map_err(|why| failed("no pseudo-terminal", &why))?;
-        // Other than these, copies do not pass to programs that are started.
+        // Unlike the originals, the copies are not inherited by child processes.
         let copy = |of: &OwnedFd| of.try_clone().map_err(|why| failed("a pseudo-terminal", &why));
         let (keys, drawn) = (copy(&pty.master)?, copy(&pty.master)?);
         let (input, output, errors) = (copy(&pty.slave)?, copy(&pty.slave)?, copy(&pty.slave)?);
         drop(pty);
 
-        // The program must ask its own terminal for the size, and not the one in which this runs. `setsid` becomes the
-        // program, so the process is chatty's.
+        // The program must get the size of its own terminal, not of the one that runs this.
+        // `setsid` execs the program, so the process is chatty's.
         let mut command = Command::new("setsid");
         command.arg("--ctty");
         let mut command = inside(command, client);
@@ -88,7 +89,8 @@ impl Window {
             .stdout(Stdio::from(output))
             .stderr(Stdio::from(errors));
         let child = command.spawn().map_err(|why| failed("setsid (util-linux)", &why))?;
-        // With it goes the program's end of the terminal: reading ends when the program does.
+        // This closes our copy of the program's end of the terminal, so reading ends when the
+        // program does.
         drop(command);
 
         let size = |count| NonZeroU16::new(count).unwrap_or(NonZeroU16::MIN);
@@ -121,14 +123,14 @@ impl Window {
         self.keys.write_all(keys.as_bytes()).map_err(|why| format!("chatty reads no keys: {why}"))
     }
 
-    /// Presses the last letter of a text, and takes the time until the text is on the screen.
+    /// Presses the last letter of a text and measures the time until the text is on the screen.
     pub fn press_last_of(&mut self, text: &str) -> Result<(), String> {
         let letter = text.chars().next_back().map(String::from).unwrap_or_default();
         self.seen.state().waiting.push_back((text.to_owned(), Instant::now()));
         self.press(&letter)
     }
 
-    /// How long each letter took since this was asked last, once all of them are drawn.
+    /// Waits until all letters are drawn, and returns their latencies since the last call.
     pub fn times(&self, within: Duration) -> Result<Vec<Duration>, String> {
         self.wait("all letters are drawn", within, |state| {
             state.waiting.is_empty().then(|| std::mem::take(&mut state.took))
@@ -167,7 +169,7 @@ impl Window {
         }
     }
 
-    /// MiB of memory that the program has now, and the most it ever had.
+    /// The program's current and peak memory, in MiB.
     pub fn memory(&self) -> Result<(f64, f64), String> {
         let file = format!("/proc/{}/status", self.child.id());
         let status = std::fs::read_to_string(&file).map_err(|why| format!("{file}: {why}"))?;
@@ -192,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_letter_is_drawn_when_the_text_that_ends_with_it_stands_on_the_screen() {
+    fn letter_counts_as_drawn_when_its_text_appears() {
         let mut command = Command::new("sh");
         command.args(["-c", "stty raw -echo; printf ready; head -c 2; sleep 60"]);
         let mut window = Window::open(&command).unwrap();

@@ -5,7 +5,7 @@ fn hex(text: &str) -> String {
 }
 
 #[test]
-fn a_write_that_another_thread_interrupts_stands_where_it_ended() {
+fn interrupted_write_is_ordered_by_completion() {
     let (file, new) = (hex("/d/a"), hex("/d/b"));
     let log = format!(
         "7 1.5 openat(AT_FDCWD<{}>, \"{file}\", O_WRONLY|O_CREAT, 0600) = 3<{file}>\n\
@@ -31,7 +31,8 @@ fn a_write_that_another_thread_interrupts_stands_where_it_ended() {
     );
 }
 
-/// A folder to record, with this in its file `a`, and the file's path as `strace` writes it.
+/// Creates a directory containing a file `a` with the given content. Also returns the file's path
+/// in `strace` notation.
 fn folder(name: &str, a: &str) -> (PathBuf, String) {
     let root = std::env::temp_dir().join(format!("chatty-{name}-{}", std::process::id()));
     let _ = fs::remove_dir_all(&root);
@@ -42,7 +43,7 @@ fn folder(name: &str, a: &str) -> (PathBuf, String) {
 }
 
 #[test]
-fn of_a_write_that_never_came_back_that_much_was_done_as_the_folder_shows() {
+fn unfinished_write_is_inferred_from_directory_state() {
     let ends = [
         " <detached ...>",
         " <unfinished ...>",
@@ -74,7 +75,7 @@ fn of_a_write_that_never_came_back_that_much_was_done_as_the_folder_shows() {
 }
 
 #[test]
-fn of_other_calls_that_never_came_back_those_were_done_that_the_folder_shows() {
+fn other_unfinished_calls_are_inferred_from_directory_state() {
     let (root, a) = folder("never-known", "old");
     let b = hex(root.join("b").to_str().unwrap());
     let calls = [
@@ -87,7 +88,7 @@ fn of_other_calls_that_never_came_back_those_were_done_that_the_folder_shows() {
         (format!("ftruncate(3<{a}>, 3"), Some(Deed::Resize("a".into(), 3))),
         (format!("creat(\"{a}\", 0600"), None),
         (format!("fsync(3<{a}>"), None),
-        // The process was gone before `strace` could look at the call.
+        // The process exited before `strace` could inspect the call.
         (format!("write(3<{a}>, 0x7f0123456789, 3"), None),
         ("???(".to_owned(), None),
     ];
@@ -99,7 +100,7 @@ fn of_other_calls_that_never_came_back_those_were_done_that_the_folder_shows() {
 }
 
 #[test]
-fn only_the_last_call_of_a_thread_may_never_come_back() {
+fn only_last_call_of_thread_may_be_unfinished() {
     let sync = |end: &str| format!("7 2.0 fsync(3<{}>{end}\n", hex("/d/a"));
     for end in [" <detached ...>", " <unfinished ...>", ") = ?"] {
         let refused = read((sync(end) + &sync(") = 0")).as_bytes(), Path::new("/d"));
@@ -110,13 +111,13 @@ fn only_the_last_call_of_a_thread_may_never_come_back() {
 }
 
 #[test]
-fn what_is_written_to_a_file_without_a_name_is_on_no_disk() {
+fn writes_to_unnamed_files_are_ignored() {
     let log = format!("7 2.0 write(3<{}>(deleted), \"{}\", 2) = 2\n", hex("/d/a"), hex("hi"));
     assert!(read(log.as_bytes(), Path::new("/d")).unwrap().is_empty());
 }
 
 #[test]
-fn a_way_to_write_that_is_not_known_is_refused() {
+fn unknown_write_syscall_is_rejected() {
     let log = format!("7 1.5 fallocate(3<{}>, 0, 0, 4096) = 0\n", hex("/d/a"));
     assert!(read(log.as_bytes(), Path::new("/d")).unwrap_err().contains("fallocate"));
 }

@@ -11,12 +11,12 @@ use super::taken_by;
 use crate::rounds::clock::Clock;
 use crate::rounds::fault::{Dice, Scene, Strike};
 
-/// Whether a server takes no writes: while it lags behind it takes no clients at all.
+/// Whether a server rejects writes. While it catches up, it accepts no clients at all.
 fn takes_none(status: &Status) -> bool {
     matches!(status.state, ServerState::Fenced | ServerState::CatchingUp)
 }
 
-/// A run with this many events has clients: the first is its own.
+/// A run with this many events has clients, since only the first event is its own.
 const TAKEN: u64 = 5;
 const OFFSETS: [i64; 4] = [10, 3600, 86_400, 365 * 86_400];
 
@@ -35,7 +35,7 @@ pub struct Skew {
 enum When {
     /// It starts with the wrong clock.
     FromItsStart,
-    /// It runs, with people talking to it.
+    /// Its clock is changed while clients are using it.
     AsItRuns,
 }
 
@@ -48,7 +48,7 @@ impl Skew {
         Self { victim, seconds, when, lasts, clock: None, fenced: None, mended: None }
     }
 
-    /// The server, stopped for it, goes on with that clock, or with its machine's.
+    /// Restarts the server with the fake clock, or with the host's if there is none.
     fn restart(&self, scene: &mut Scene<'_>) -> Result<(), String> {
         scene.recorder.note(What::Down(self.victim));
         let server = scene.stage.server(self.victim)?;
@@ -81,7 +81,7 @@ impl Strike for Skew {
         self.clock = Some(Clock::new(file, first)?);
         self.restart(scene)?;
         if self.when == When::AsItRuns {
-            // Its clients come back to it: it is set while they write.
+            // Wait for its clients to return, so that the clock changes while they write.
             scene.stage.wait_status(self.victim, "takes messages", |now| {
                 now.state == ServerState::Ready && now.vector.upto(Log::of(now.origin)) >= TAKEN
             })?;

@@ -1,4 +1,4 @@
-//! Disks that are lost, copied, put back, or full.
+//! Disk faults: lost, copied, rolled back or full.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -20,10 +20,10 @@ use crate::server::Server as Process;
 use crate::system::{at, copy_folder};
 use crate::wait::until;
 
-/// How many events others get of the run between a backup and the moment when it is put back.
+/// How many of the run's events peers receive between the backup and its restoration.
 const SAID_SINCE: u64 = 20;
 
-/// What the others of a server hold between them.
+/// What all other servers hold together.
 fn held_by_others(scene: &Scene<'_>, server: Server) -> Result<Vector, String> {
     let mut held = Vector::default();
     let others = (0..scene.stage.servers.len()).filter(|other| *other != server);
@@ -46,7 +46,7 @@ fn wait_caught_up(scene: &mut Scene<'_>, server: Server) -> Result<(), String> {
 
 /// Empties a stopped server and starts it as a new one.
 fn wipe_and_start(scene: &mut Scene<'_>, server: Server) -> Result<(), String> {
-    // It says nothing any more of what was on that disk.
+    // It no longer reports anything that was on that disk.
     scene.recorder.note(What::DiskLost(server));
     scene.stage.wipe(server)?;
     scene.stage.start(server)?;
@@ -77,7 +77,7 @@ impl Strike for Wipe {
     fn strike(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
         self.before = Some(scene.stage.status(self.victim)?.disk);
         scene.recorder.note(What::Down(self.victim));
-        // No goodbye: what was on its way to the others may be gone with the disk.
+        // Kill it without a drain, so that unreplicated events may be lost with the disk.
         scene.stage.server(self.victim)?.kill()?;
         wipe_and_start(scene, self.victim)?;
         self.up = Some(Instant::now());
@@ -121,7 +121,7 @@ pub struct Copy {
     victim: Server,
     lasts: Duration,
     copied: Option<Process>,
-    /// The run of the original. Each line about the copy names it.
+    /// The original's run, which every log line about the copy names.
     run: String,
 }
 
@@ -131,7 +131,7 @@ impl Copy {
         Self { victim, lasts, copied: None, run: String::new() }
     }
 
-    /// Waits until all other servers log a line with that, and with the run of the original.
+    /// Waits until all other servers log a line with these words and the original's run.
     fn others_log(&self, scene: &Scene<'_>, words: &str) -> Result<(), String> {
         let all = scene.stage.servers.iter().enumerate();
         let mut others = all.filter(|(server, _)| *server != self.victim);
@@ -160,8 +160,8 @@ impl Strike for Copy {
         scene.stage.start(self.victim)?;
         scene.recorder.note(What::Up(self.victim));
         self.run = scene.stage.wait_linked(self.victim)?.origin.to_string();
-        // Over a long way one end of a link is up before the other, and who has not linked the original takes its copy
-        // for it.
+        // With high latency one end of a link is up before the other, and a server that has not
+        // linked to the original would mistake the copy for it.
         self.others_log(scene, &format!("linked peer={name} "))?;
         let mut copied = Process::in_folder(folder).inside(machines::on(SPARE, "env"));
         let listen = |address: String| format!("listen = \"{address}:{PORT}\"");
@@ -224,7 +224,7 @@ impl Strike for Rollback {
         scene.stage.start(self.victim)?;
         scene.recorder.note(What::Up(self.victim));
         scene.note("backed up");
-        // What makes the backup old: somebody has heard more from that disk.
+        // The backup becomes stale once a peer has received more from that disk.
         let disk = scene.stage.status(self.victim)?;
         let told = until("others have heard more from that disk", CONVERGE_MAX, || {
             let held = held_by_others(scene, self.victim)?;
@@ -302,7 +302,7 @@ impl Strike for FullDisk {
     fn shows(&mut self, scene: &mut Scene<'_>) -> Result<(), String> {
         let server = scene.stage.server(self.victim)?;
         server.logs("that the disk is full", |line| line.contains("the disk is full"))?;
-        // One that lacks what it has no room for takes no clients at all.
+        // A server that lacks events for which it has no space accepts no clients at all.
         let status = scene.stage.wait_status(self.victim, "takes no writes", |now| {
             matches!(now.state, ServerState::ReadOnly | ServerState::CatchingUp)
         })?;

@@ -1,4 +1,4 @@
-//! Ways between machines that are cut, lossy or narrow.
+//! Network faults: cut, lossy or bandwidth-limited links.
 
 use std::time::Duration;
 
@@ -11,13 +11,13 @@ use crate::rounds::machines::{
 };
 use crate::wait::until;
 
-/// With this much talk, a packet is lost, or waits, within this time.
+/// Under this load, a packet is dropped or delayed within this time.
 const SHOW_MAX: Duration = Duration::from_secs(20);
 
-/// After this time a server that is not heard is not counted on any more: 2 s, and one more for slow machines.
+/// The time after which a silent server is suspected: 2 s, plus one for slow machines.
 const UNHEARD_FROM: Duration = Duration::from_secs(3);
 
-/// Machines that do not hear each other.
+/// The firewall rules that drop packets between hosts.
 struct Silence(Vec<Deaf>);
 
 impl Silence {
@@ -33,7 +33,7 @@ impl Silence {
         })
     }
 
-    /// Waits until each of these machines has dropped some.
+    /// Waits until each of these hosts has dropped some packets.
     fn shows_at(&self, machines: &[String]) -> Result<(), String> {
         until("each drops packets", SHOW_MAX, || {
             for deaf in self.0.iter().filter(|deaf| machines.contains(deaf.machine())) {
@@ -45,7 +45,7 @@ impl Silence {
         })
     }
 
-    /// All hear again; says how many packets were dropped.
+    /// Removes the rules and reports how many packets were dropped.
     fn end(&mut self) -> Result<String, String> {
         let dropped = self.dropped()?;
         self.0.clear();
@@ -53,8 +53,8 @@ impl Silence {
     }
 }
 
-/// Waits until one server no longer counts on another that it does not hear. Returns whether it says so: one that
-/// another fault has taken says nothing.
+/// Waits until server `of` no longer considers its link to `upon` up. Returns false if it does not
+/// respond, because another fault has taken it down.
 fn counts_no_more(scene: &Scene<'_>, of: Server, upon: Server) -> Result<bool, String> {
     let (name, other) = (scene.stage.name(of), scene.stage.name(upon));
     until(&format!("{name} does not count upon {other}"), SHOW_MAX, || {
@@ -67,7 +67,7 @@ fn counts_no_more(scene: &Scene<'_>, of: Server, upon: Server) -> Result<bool, S
     })
 }
 
-/// Of servers that cannot hear others, by the length of it: how many say so.
+/// If the cut lasted long enough, reports how many of these links are no longer up.
 fn all_count_no_more(
     scene: &Scene<'_>,
     lasted: Duration,
@@ -96,7 +96,7 @@ pub struct Cut {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Ways {
     Both,
-    /// The other does not hear the one.
+    /// `other` cannot receive from `one`.
     One,
 }
 
@@ -170,7 +170,7 @@ impl Isolate {
         Self::of(apart, rest, dice.millis(1000, 6000))
     }
 
-    /// With these sides, for this long.
+    /// A partition with these sides and this duration.
     pub fn of(apart: Vec<Server>, rest: Vec<Server>, lasts: Duration) -> Self {
         Self { apart, rest, lasts, silence: Silence(Vec::new()) }
     }
@@ -231,14 +231,14 @@ impl Strike for Isolate {
 /// See [`Fault::Loss`](crate::rounds::fault::Fault::Loss).
 pub struct Loss {
     percent: u64,
-    /// Who loses what of whom, by machine and address, and in words.
+    /// The lossy paths: the receiving host, the source address and a description.
     ways: Vec<(String, String, String)>,
     lasts: Duration,
     silence: Silence,
 }
 
 impl Loss {
-    /// Up to three ways: between servers, and from a server to clients or back.
+    /// Picks up to three paths, between servers or between a server and its clients.
     pub fn draw(dice: &mut Dice) -> Self {
         let mut ways = Vec::new();
         for _ in 0..dice.number(1, 4) {
@@ -308,7 +308,7 @@ pub struct Narrowed {
 }
 
 impl Narrowed {
-    /// From less than what is said to enough for it.
+    /// Picks a bandwidth from below the load to above it.
     pub fn draw(dice: &mut Dice) -> Self {
         let victim = dice.shuffled()[0];
         let (kbit, lasts) = (dice.number(64, 512), dice.millis(2000, 5000));

@@ -1,4 +1,4 @@
-//! How each fault is made, shows, and ends.
+//! The implementation of each fault: injection, detection and healing.
 
 pub mod clock;
 pub mod disks;
@@ -12,7 +12,8 @@ use chatty_core::id::Origin;
 use chatty_core::time::Time;
 use chatty_simulations::history::{Did, History, What};
 
-/// How many messages said and answered in that time a run of a server wrote to its own log.
+/// How many messages that were sent and acknowledged in this interval a server's run wrote to its
+/// own log.
 pub(super) fn taken_by(history: &History, run: Origin, from: Time, until: Time) -> usize {
     let mut said = std::collections::BTreeSet::new();
     let mut taken = std::collections::BTreeSet::new();
@@ -42,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_a_run_wrote_of_what_was_said_in_a_time_is_counted() {
+    fn counts_messages_accepted_by_run_in_interval() {
         let at = |s: u64| Time::from_micros(s * 1_000_000);
         let run = Origin::new(7);
         let one = |said: u64, told: u64, origin| {

@@ -1,5 +1,5 @@
-//! Power that fails, and disks that do: what no fsync brought to the disk is gone. A process that is
-//! killed loses nothing that it wrote, since the kernel has it.
+//! Power and disk failures, which lose unsynced data. Merely killing a process loses nothing that
+//! it wrote, since the kernel has it.
 
 use std::time::{Duration, Instant};
 
@@ -12,10 +12,10 @@ use crate::rounds::stage::CONVERGE_MAX;
 use crate::rounds::table::{Cell, Row};
 use crate::wait::until;
 
-/// The disk of a server, in MiB: room for what it has, its reserve, and what is said.
+/// The size of a server's disk in MiB, with space for its data, its reserve and new messages.
 const DISK_MIB: u64 = 1024;
 
-/// How many messages servers on such disks answer before the power fails.
+/// How many messages the servers acknowledge on these disks before the power fails.
 const ANSWERS: usize = 50;
 
 /// Gives a server a disk of its own.
@@ -24,7 +24,7 @@ fn give_disk(scene: &mut Scene<'_>, server: Server) -> Result<Volume, String> {
     let volume = while_stopped(scene, server, |stopped| {
         move_onto(stopped, |data| Volume::on_disk(data, image, DISK_MIB))
     })?;
-    // The next one has its turn when there is a majority without it.
+    // Move on to the next server only when there is a majority without it.
     scene.stage.wait_linked(server)?;
     Ok(volume)
 }
@@ -56,7 +56,7 @@ impl Strike for Power {
             self.disks.push(give_disk(scene, server)?);
         }
         scene.note("each has a disk of its own");
-        // What is said now is on these disks, and little of it for longer than a moment.
+        // New messages now go to these disks, and most were written only a moment ago.
         let wanted = scene.recorder.answers() + ANSWERS;
         until("messages are answered", CONVERGE_MAX, || {
             let answers = scene.recorder.answers();

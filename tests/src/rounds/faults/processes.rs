@@ -1,4 +1,4 @@
-//! Processes that die, stand still, or are restarted.
+//! Process faults: kills, pauses and restarts.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -12,9 +12,9 @@ use crate::rounds::fault::{Dice, Scene, Strike};
 use crate::rounds::table::{Cell, Row};
 use crate::wait::until;
 
-/// Links to a server that says nothing are given up within this.
+/// Links to a silent server are closed within this time.
 const MISSED_MAX: Duration = Duration::from_secs(15);
-/// A server that stands still for longer than this is missed while it does.
+/// A server paused for longer than this is detected while it is paused.
 const MISSED_FROM: Duration = Duration::from_secs(6);
 
 /// See [`Fault::Kill`](crate::rounds::fault::Fault::Kill).
@@ -130,17 +130,17 @@ pub struct Stop {
     victim: Server,
     lasts: Duration,
     from: Option<Instant>,
-    /// How much it had worked when it stood still.
+    /// Its CPU time when it was paused.
     worked: u64,
     missed: bool,
 }
 
-/// What the kernel says of a process.
+/// A process's `/proc/PID/stat`.
 #[derive(Debug, PartialEq, Eq)]
 struct Stat {
-    /// The letter for what it does.
+    /// The state letter.
     state: char,
-    /// How much it has worked, in ticks of the kernel's.
+    /// Its CPU time in kernel ticks.
     worked: u64,
 }
 
@@ -155,7 +155,7 @@ impl Stat {
 }
 
 impl Stop {
-    /// Mostly shorter than what makes it missed, at times much longer.
+    /// Picks a pause that is usually too short to be detected, and sometimes much longer.
     pub fn draw(dice: &mut Dice) -> Self {
         let most = if dice.one_in(3) { 20_000 } else { 5000 };
         let (victim, lasts) = (dice.victim(), dice.millis(1000, most));
@@ -204,7 +204,7 @@ impl Strike for Stop {
                 let link = links.find(|link| link.server.as_str() == name);
                 Ok::<_, String>(link.is_some_and(|link| link.state != LinkState::Up))
             };
-            // Those that another fault has taken do not answer.
+            // Servers that another fault has taken down do not respond.
             let others = (0..scene.stage.servers.len()).filter(|server| *server != self.victim);
             self.missed = others.filter_map(|server| is_missed(server).ok()).any(|missed| missed);
             if !self.missed {
@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_kernel_says_of_a_process_is_read_after_its_name() {
+    fn stat_is_parsed_after_the_process_name() {
         let line = "4711 (a (b) c) T 1 4711 4711 0 -1 4194560 312 0 0 0 17 5 0 0 20 0 4 0 99";
         assert_eq!(Stat::parse(line), Some(Stat { state: 'T', worked: 22 }));
         assert_eq!(Stat::parse("4711 (short) T 1 4711"), None);

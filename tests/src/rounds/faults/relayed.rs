@@ -1,5 +1,4 @@
-//! Ways that are long, and ways on which packets overtake each other and come twice: they go by the
-//! relay.
+//! Latency, reordering and duplication, injected by routing packets through the relay.
 
 use std::time::Duration;
 
@@ -11,12 +10,12 @@ use crate::rounds::machines::{client_address, client_machine, server_address, se
 use crate::rounds::relay::{Counts, Ends, Relay, Way, address};
 use crate::wait::until;
 
-/// With this much talk, the relay has done its work within this time.
+/// Under this load, the relay has a visible effect within this time.
 const SHOW_MAX: Duration = Duration::from_secs(20);
-/// How many packets must be overtaken, and how many doubled, before a round goes on.
+/// How many packets must be reordered, and how many duplicated, before a round continues.
 const MANY: u64 = 20;
 
-/// Who sends and takes packets.
+/// A sender and receiver of packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum End {
     Server(Server),
@@ -46,7 +45,7 @@ impl End {
     }
 }
 
-/// Two ends, with what is done to packets there and back.
+/// Two endpoints, and the treatment of packets in each direction.
 struct Pair {
     one: End,
     other: End,
@@ -60,7 +59,7 @@ impl Pair {
     }
 }
 
-/// The relay with what it does.
+/// The relay and the paths routed through it.
 struct Led {
     pairs: Vec<Pair>,
     seed: u64,
@@ -90,7 +89,7 @@ impl Led {
         Ok(self.counts()?.into_iter().map(|(_, counts)| counts).sum())
     }
 
-    /// Waits until packets took every way.
+    /// Waits until packets have used every path.
     fn all_taken(&self) -> Result<(), String> {
         until("packets take every way by the relay", SHOW_MAX, || {
             match self.counts()?.iter().find(|(_, counts)| counts.left == 0) {
@@ -100,7 +99,7 @@ impl Led {
         })
     }
 
-    /// All ways are as they were; what was done on them.
+    /// Restores all paths and returns the relay's counts.
     fn end(&mut self) -> Result<Counts, String> {
         if let Some(relay) = &mut self.relay {
             relay.end()?;
@@ -121,8 +120,8 @@ pub struct Far {
 }
 
 impl Far {
-    /// A server and all others, or two servers; half the time it is as far there as back. One time in
-    /// three the clients of the server are far from it as well.
+    /// Picks a server and either one or all of the others. Half the time the latency is symmetric.
+    /// One time in three the server's clients are distant too.
     pub fn draw(dice: &mut Dice) -> Self {
         let order = dice.shuffled();
         let (one, rest) = (End::Server(order[0]), &order[1..]);
@@ -143,7 +142,8 @@ impl Far {
         Way { base, jitter: Duration::from_millis(dice.number(0, 81)), ..Way::default() }
     }
 
-    /// The round trip of a link that goes the way, as its server says; unless another fault took it.
+    /// The round-trip time of a delayed link as its server reports it, unless another fault has
+    /// taken it down.
     fn round_trip(&self, scene: &Scene<'_>) -> Option<Duration> {
         let Pair { one: End::Server(one), other: End::Server(other), .. } =
             self.led.pairs.first()?
@@ -235,7 +235,7 @@ impl Reorder {
     }
 }
 
-/// That this is many.
+/// Checks that enough packets were reordered and duplicated.
 fn many(counts: &Counts) -> Result<(), String> {
     let Counts { left, overtaken, doubled, .. } = counts;
     if *overtaken >= MANY && *doubled >= MANY {

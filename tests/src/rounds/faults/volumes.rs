@@ -1,4 +1,4 @@
-//! Volumes of their own for servers' data: what is there can be full, fail, or lose its power.
+//! Dedicated volumes for servers' data, which can fill up, fail or lose power.
 
 use std::fs::{self, File};
 use std::io::{self, Read as _};
@@ -15,31 +15,31 @@ use crate::system::{at, copy_folder, output, succeed};
 const SMALL_MIB: u32 = 160;
 /// What a server on a small volume keeps in reserve.
 pub const SMALL_RESERVE_MIB: u64 = 32;
-/// What the configuration says of the reserve when nobody changed it.
+/// The reserve setting in an unmodified configuration.
 const USUAL_RESERVE: &str = "# disk_reserve_mib = 256";
 
-/// A volume; dropped, it is unmounted.
+/// A mounted volume. Dropping it unmounts it.
 pub struct Volume {
     at: PathBuf,
-    /// The file that is its disk, if it has one.
+    /// Its disk image, if it has one.
     image: Option<PathBuf>,
 }
 
 impl Volume {
-    /// One in memory, of this size.
+    /// Mounts an in-memory volume of this size.
     ///
     /// # Errors
-    /// What `mount` says.
+    /// `mount` failed.
     pub fn in_memory(at: &Path, mib: u32) -> Result<Self, String> {
         let size = format!("size={mib}m");
         succeed(Command::new("mount").args(["-t", "tmpfs", "-o", &size, "tmpfs"]).arg(at))?;
         Ok(Self { at: at.into(), image: None })
     }
 
-    /// One with a disk: a file of this many MiB, with ext4 on it.
+    /// Mounts an ext4 image of this many MiB.
     ///
     /// # Errors
-    /// What the system says.
+    /// A system command failed.
     pub fn on_disk(mount_at: &Path, image: PathBuf, mib: u64) -> Result<Self, String> {
         let file = File::create(&image).map_err(at(&image))?;
         file.set_len(mib << 20).map_err(at(&image))?;
@@ -58,15 +58,15 @@ impl Volume {
         self.at.join("filler")
     }
 
-    /// Somebody else takes the room on it, until this many MiB are left. Gives how many bytes he took.
+    /// Fills the volume until this many MiB are left, and returns the number of bytes written.
     ///
     /// # Errors
-    /// What the system says.
+    /// An I/O error occurred.
     pub fn fill(&self, left_mib: u64) -> Result<u64, String> {
         let free = output(Command::new("df").args(["--output=avail", "-B1"]).arg(&self.at))?;
         let free = free.split_whitespace().last().and_then(|free| free.parse::<u64>().ok());
         let free = free.ok_or("df tells no number")?;
-        // Up to the last byte, whatever else is written meanwhile.
+        // Fill it completely, whatever else is written meanwhile.
         let bytes = if left_mib == 0 { u64::MAX } else { free.saturating_sub(left_mib << 20) };
         let file = self.filler();
         let mut filler = File::create(&file).map_err(at(&file))?;
@@ -76,26 +76,26 @@ impl Volume {
         }
     }
 
-    /// There is room again.
+    /// Frees the space again.
     ///
     /// # Errors
-    /// That nobody had filled it.
+    /// It was not filled.
     pub fn empty(&self) -> Result<(), String> {
         fs::remove_file(self.filler()).map_err(at(&self.filler()))
     }
 
-    /// Whatever no fsync has brought to the disk by now never gets there, and every access fails.
+    /// Simulates a power loss: unsynced data never reaches the disk, and every access fails.
     ///
     /// # Errors
-    /// What `xfs_io` says.
+    /// `xfs_io` failed.
     pub fn lose_power(&self) -> Result<(), String> {
         succeed(Command::new("xfs_io").args(["-x", "-c", "shutdown"]).arg(&self.at))
     }
 
-    /// Has power again: what was on the disk is there. Nobody may use it meanwhile.
+    /// Remounts the volume with what was on its disk. It must not be in use.
     ///
     /// # Errors
-    /// What the system says.
+    /// A system command failed.
     pub fn regain_power(&self) -> Result<(), String> {
         succeed(Command::new("umount").arg(&self.at))?;
         self.mount()
@@ -104,7 +104,7 @@ impl Volume {
 
 impl Drop for Volume {
     fn drop(&mut self) {
-        // Lazily: a process that still has a file open there keeps it, and the mount is gone.
+        // Unmount lazily, so that it succeeds even if a process still has a file open there.
         if let Err(why) = succeed(Command::new("umount").arg("-l").arg(&self.at)) {
             eprintln!("{why}");
         }
@@ -116,10 +116,10 @@ impl Drop for Volume {
     }
 }
 
-/// Stops a server, does something to its folder, and starts it again.
+/// Stops a server, runs `act` on it and starts it again.
 ///
 /// # Errors
-/// What does not go as it must.
+/// A step failed.
 pub fn while_stopped<T>(
     scene: &mut Scene<'_>,
     server: Server,
@@ -138,10 +138,10 @@ fn kept(data: &Path) -> PathBuf {
     data.with_extension("kept")
 }
 
-/// Puts a volume where the data of a stopped server is, with that data on it.
+/// Mounts a volume over a stopped server's data folder and copies the data onto it.
 ///
 /// # Errors
-/// What the system says.
+/// A system command failed.
 pub fn move_onto(
     server: &Process,
     mount: impl FnOnce(&Path) -> Result<Volume, String>,
@@ -151,15 +151,15 @@ pub fn move_onto(
     fs::create_dir(data).map_err(at(data))?;
     let volume = mount(data)?;
     copy_folder(&kept(data).join("."), data)?;
-    // What lay on the disk before lies on this one.
+    // Data that was durable before must be durable on this disk too.
     succeed(Command::new("sync").arg("--file-system").arg(data))?;
     Ok(volume)
 }
 
-/// Takes the data of a stopped server back from its volume, and the volume away.
+/// Moves a stopped server's data back from its volume and removes the volume.
 ///
 /// # Errors
-/// What the system says.
+/// A system command failed.
 pub fn move_back(server: &Process, volume: Volume) -> Result<(), String> {
     let data = &server.data();
     let kept = kept(data);
@@ -174,19 +174,19 @@ fn small_reserve() -> String {
     format!("disk_reserve_mib = {SMALL_RESERVE_MIB}")
 }
 
-/// The same with a small volume in memory, and a small reserve.
+/// Like [`move_onto`], with a small in-memory volume and a small reserve.
 ///
 /// # Errors
-/// What the system says: it takes root, or `unshare -rm`.
+/// A system command failed. This needs root or `unshare -rm`.
 pub fn move_onto_small(server: &Process) -> Result<Volume, String> {
     server.change(USUAL_RESERVE, &small_reserve())?;
     move_onto(server, |data| Volume::in_memory(data, SMALL_MIB))
 }
 
-/// Undoes that.
+/// Undoes [`move_onto_small`].
 ///
 /// # Errors
-/// What the system says.
+/// A system command failed.
 pub fn move_back_from_small(server: &Process, volume: Volume) -> Result<(), String> {
     server.change(&small_reserve(), USUAL_RESERVE)?;
     move_back(server, volume)

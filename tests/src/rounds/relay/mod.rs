@@ -1,11 +1,11 @@
-//! A machine in the middle of the network that takes UDP packets of others and passes them on: later,
-//! in another order, some of them twice (`queue` decides). Needs nothing of the kernel but routes.
+//! A host that relays other hosts' UDP packets, delaying, reordering and duplicating them as
+//! `queue` decides. It needs only routing from the kernel.
 //!
-//! A machine whose packets to an address are to go this way gets a route to that address by the relay's
-//! machine ([`Detour`]). There every address of the network counts as its own, so that a socket can be
-//! bound to each end of a way: it takes what is sent to that end, and what others sent it passes on
-//! from theirs. So addresses and ports stay as they are: firewalls, certificates and QUIC see nothing.
-//! Notices of the kernel that a port is closed (ICMP) are not passed on.
+//! A host whose packets should be relayed gets a route through the relay host ([`RelayRoute`]).
+//! There, every address of the network counts as local, so a socket can be bound to each endpoint
+//! of a path. It receives what is sent to that endpoint, and forwards that endpoint's packets under
+//! its address. Addresses and ports are thus unchanged, and firewalls, certificates and QUIC notice
+//! nothing. ICMP port-unreachable messages are not forwarded.
 
 mod queue;
 
@@ -29,13 +29,13 @@ use super::machines::{Detour, PORT, RELAY};
 use super::place::Place;
 use crate::wait::until;
 
-/// What a burst may leave in a socket: a relay that lost packets would be a fault of its own.
+/// The socket buffer size for bursts. A relay that lost packets would be a fault of its own.
 const SOCKET_BUFFER_BYTES: usize = 4 << 20;
-/// What waits at the end has left within this.
+/// The time limit for the queue to empty at the end.
 const EMPTY_MAX: Duration = Duration::from_secs(10);
 
-/// The relay with the ways that go by it. Dropped, all ways are straight again, and what still waits
-/// is lost.
+/// The relay and the paths routed through it. Dropping it restores the direct routes and discards
+/// queued packets.
 pub struct Relay {
     detours: Vec<Detour>,
     hub: Arc<Hub>,
@@ -43,10 +43,10 @@ pub struct Relay {
 }
 
 impl Relay {
-    /// Begins, without any way.
+    /// Starts the relay without any path.
     ///
     /// # Errors
-    /// What the system says.
+    /// Its namespace cannot be entered.
     pub fn begin(seed: u64) -> Result<Self, String> {
         let place = Place::in_namespace(RELAY)?;
         let hub = Arc::new(Hub {
@@ -59,11 +59,12 @@ impl Relay {
         Ok(Self { detours: Vec::new(), hub, place })
     }
 
-    /// From now on packets from a machine with the first address to the second go that way. One of the
-    /// two is a server. The packets of clients open the way back to their ports: theirs is led first.
+    /// Routes the packets from `machine`, which has the first address of `ends`, to the second
+    /// address through the relay. One of the two is a server. Route the clients' direction first,
+    /// because their packets open the return path to their ports.
     ///
     /// # Errors
-    /// What the system says.
+    /// A system call or command failed.
     pub fn lead(&mut self, machine: &str, ends: Ends, way: Way) -> Result<(), String> {
         self.hub.queue().open(ends, way);
         let (hub, to) = (self.hub.clone(), SocketAddrV4::new(ends.1, PORT));
@@ -72,15 +73,15 @@ impl Relay {
         Ok(())
     }
 
-    /// What was done on each way.
+    /// The counts for each path.
     pub fn counts(&self) -> Vec<(Ends, Counts)> {
         self.hub.queue().counts().collect()
     }
 
-    /// All ways are straight again, and what waits leaves in its time.
+    /// Restores the direct routes and waits until the queued packets have left.
     ///
     /// # Errors
-    /// That it does not.
+    /// They do not leave in time.
     pub fn end(&mut self) -> Result<(), String> {
         self.detours.clear();
         until("no packet waits in the relay", EMPTY_MAX, || match self.hub.queue().len() {
@@ -94,9 +95,9 @@ impl Relay {
 struct Hub {
     began: Instant,
     queue: Mutex<Queue>,
-    /// One for each end.
+    /// One socket for each endpoint.
     sockets: Mutex<BTreeMap<SocketAddrV4, Arc<UdpSocket>>>,
-    /// Rung when a packet came.
+    /// Notified when a packet arrives.
     news: Notify,
 }
 
@@ -113,7 +114,7 @@ impl Hub {
         self.queue().pop(self.now())
     }
 
-    /// The socket of an end, which takes what is sent to it.
+    /// The socket that receives the packets for an endpoint.
     fn socket(self: &Arc<Self>, end: SocketAddrV4) -> Result<Arc<UdpSocket>, String> {
         let mut sockets = self.sockets.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(socket) = sockets.get(&end) {
@@ -131,7 +132,8 @@ impl Hub {
         loop {
             match socket.recv_from(&mut buffer).await {
                 Ok((length, SocketAddr::V4(from))) => {
-                    // What comes back to a client's port before this packet left finds it open.
+                    // Bind the client's port now, so that replies find it open even before this
+                    // packet has left.
                     if let Err(why) = self.socket(from) {
                         eprintln!("{why}");
                     }
@@ -175,7 +177,7 @@ impl Hub {
     }
 }
 
-/// A socket bound to an address of another machine.
+/// Binds a socket to another host's address.
 fn foreign(end: SocketAddrV4) -> std::io::Result<StdSocket> {
     let flags = SockFlag::SOCK_NONBLOCK | SockFlag::SOCK_CLOEXEC;
     let made = socket(AddressFamily::Inet, SockType::Datagram, flags, None)?;
@@ -186,10 +188,10 @@ fn foreign(end: SocketAddrV4) -> std::io::Result<StdSocket> {
     Ok(made.into())
 }
 
-/// An address as the system reads it.
+/// Parses an IPv4 address.
 ///
 /// # Errors
-/// That it is none.
+/// The text is not an address.
 pub fn address(text: &str) -> Result<Ipv4Addr, String> {
     text.parse().map_err(|error| format!("{text}: {error}"))
 }

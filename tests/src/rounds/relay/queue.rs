@@ -1,4 +1,4 @@
-//! What is done to packets on their way: nothing here reads a clock or has a socket.
+//! The relay's packet scheduling, without clocks or sockets.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
@@ -7,21 +7,21 @@ use std::time::Duration;
 use chatty_core::rng::Rng;
 use chatty_core::time::Time;
 
-/// Most packets that wait at once; others are dropped, and counted.
+/// The maximum number of queued packets. Further ones are dropped and counted.
 pub const QUEUE_MAX: usize = 10_000;
 
-/// What is done to the packets of one way.
+/// How the packets of one path are treated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Way {
-    /// How long each takes, at least.
+    /// The minimum delay.
     pub base: Duration,
-    /// How much longer it may take.
+    /// The maximum random extra delay.
     pub jitter: Duration,
-    /// How many of a hundred are held.
+    /// The percentage of packets that are held back.
     pub held_percent: u64,
-    /// How much longer these take.
+    /// The extra delay of those packets.
     pub hold: Duration,
-    /// How many of a hundred go twice, each with a delay of its own.
+    /// The percentage of packets that are duplicated. Each copy has its own delay.
     pub doubled_percent: u64,
 }
 
@@ -33,26 +33,26 @@ impl Way {
     }
 }
 
-/// From which address to which.
+/// The source and destination addresses of a path.
 pub type Ends = (Ipv4Addr, Ipv4Addr);
 
-/// What was done so far.
+/// The relay's statistics.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counts {
-    /// Packets that left, copies among them.
+    /// Forwarded packets, including copies.
     pub left: u64,
-    /// How long these were here, all together.
+    /// Their total delay.
     pub delay: Duration,
-    /// Those of them that left after one that came later.
+    /// Those that left after a packet that arrived later.
     pub overtaken: u64,
     /// Packets that were sent twice.
     pub doubled: u64,
-    /// Packets for which there was no room.
+    /// Packets dropped because the queue was full.
     pub dropped: u64,
 }
 
 impl Counts {
-    /// How long a packet was here, on average.
+    /// The mean delay.
     pub fn mean(&self) -> Duration {
         self.delay.checked_div(u32::try_from(self.left).unwrap_or(u32::MAX)).unwrap_or_default()
     }
@@ -70,28 +70,28 @@ impl std::iter::Sum for Counts {
     }
 }
 
-/// A packet that waits.
+/// A queued packet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Packet {
-    /// Who sent it.
+    /// The sender.
     pub from: SocketAddrV4,
-    /// To whom.
+    /// The recipient.
     pub to: SocketAddrV4,
-    /// What is in it.
+    /// The payload.
     pub bytes: Vec<u8>,
     came: Time,
-    /// Packets are numbered as they come; a copy has a number of its own.
+    /// The arrival number. A copy has its own.
     number: u64,
 }
 
 struct Lane {
     way: Way,
     counts: Counts,
-    /// The highest number of those that left.
+    /// The highest number forwarded so far.
     newest: u64,
 }
 
-/// Packets that wait, of all ways.
+/// The queued packets of all paths.
 pub struct Queue {
     lanes: BTreeMap<Ends, Lane>,
     waiting: BTreeMap<(Time, u64), Packet>,
@@ -100,27 +100,27 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// Without any way.
+    /// Creates a queue without any path.
     pub const fn new(seed: u64) -> Self {
         Self { lanes: BTreeMap::new(), waiting: BTreeMap::new(), rng: Rng::new(seed), next: 1 }
     }
 
-    /// From now on this is done to packets between these ends.
+    /// Sets how packets between these ends are treated.
     pub fn open(&mut self, ends: Ends, way: Way) {
         self.lanes.insert(ends, Lane { way, counts: Counts::default(), newest: 0 });
     }
 
-    /// What was done on each way.
+    /// The counts for each path.
     pub fn counts(&self) -> impl Iterator<Item = (Ends, Counts)> {
         self.lanes.iter().map(|(ends, lane)| (*ends, lane.counts))
     }
 
-    /// How many wait.
+    /// The number of queued packets.
     pub fn len(&self) -> usize {
         self.waiting.len()
     }
 
-    /// A packet came. One of no way that was opened goes nowhere.
+    /// Queues a packet. A packet for an unknown path is discarded.
     pub fn push(&mut self, now: Time, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) {
         let Some(lane) = self.lanes.get_mut(&(*from.ip(), *to.ip())) else { return };
         let twice = self.rng.below(100) < lane.way.doubled_percent;
@@ -143,7 +143,7 @@ impl Queue {
         self.waiting.first_key_value().map(|((at, _), _)| *at)
     }
 
-    /// The next one that leaves now.
+    /// Removes the next packet that is due.
     pub fn pop(&mut self, now: Time) -> Option<Packet> {
         let first = self.waiting.first_entry().filter(|first| first.key().0 <= now)?;
         let packet = first.remove();
@@ -189,7 +189,7 @@ mod tests {
         queue.push(now, from, to, &text.to_be_bytes());
     }
 
-    /// All that leave, when and with which text.
+    /// Drains the queue and returns each packet's departure time and payload.
     fn drain(queue: &mut Queue) -> Vec<(Time, u32)> {
         let mut left = Vec::new();
         while let Some(at) = queue.next_at() {
@@ -202,7 +202,7 @@ mod tests {
         left
     }
 
-    /// What was done with this many packets, one each millisecond.
+    /// Sends this many packets, one per millisecond, and returns the result.
     fn passed(way: Way, count: u32) -> (Vec<(Time, u32)>, Counts) {
         let mut queue = queue(way);
         (0..count).for_each(|n| push(&mut queue, ms(u64::from(n)), n));
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn jitter_is_spread_over_its_width_and_lets_packets_overtake_which_is_counted() {
+    fn jitter_is_uniform_and_reordering_is_counted() {
         let (left, counts) = passed(way(100, 50), 1000);
         let delays: Vec<_> = left.iter().map(|(at, n)| at.since(ms(u64::from(*n)))).collect();
         let (least, most) = (delays.iter().min().unwrap(), delays.iter().max().unwrap());
@@ -241,12 +241,12 @@ mod tests {
         assert!((70..130).contains(&held), "{held}");
         let at_once = left.iter().filter(|(at, n)| *at == ms(u64::from(*n) + 5)).count();
         assert_eq!(held + at_once, 1000);
-        // Held among the last, nobody passes it.
+        // Nothing overtakes a packet that is held near the end.
         assert!(counts.overtaken <= held as u64 && counts.overtaken > 50, "{counts:?}");
     }
 
     #[test]
-    fn a_share_goes_twice() {
+    fn a_share_is_duplicated() {
         let (left, counts) = passed(Way { doubled_percent: 20, ..way(5, 30) }, 1000);
         assert!((160..240).contains(&counts.doubled), "{counts:?}");
         assert_eq!((left.len() as u64, counts.left), (1000 + counts.doubled, counts.left));
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn what_finds_no_room_is_dropped_and_counted_until_there_is_room_again() {
+    fn full_queue_drops_and_counts() {
         let mut queue = queue(way(1000, 0));
         (0..QUEUE_MAX as u32 + 3).for_each(|n| push(&mut queue, ms(0), n));
         let dropped = |queue: &Queue| queue.counts().map(|(_, counts)| counts.dropped).sum::<u64>();
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn each_direction_has_a_way_of_its_own_and_without_one_a_packet_goes_nowhere() {
+    fn directions_are_independent_and_unknown_paths_are_dropped() {
         let mut queue = queue(way(100, 0));
         let (one, other) = (SocketAddrV4::new(ONE, 1), SocketAddrV4::new(OTHER, 2));
         queue.push(ms(0), other, one, b"nowhere");

@@ -1,4 +1,5 @@
-//! `register`, `login`, `password` and `devices`: an account with a name that stays, on several computers.
+//! `register`, `login`, `password` and `devices`: registered accounts, which keep their name and
+//! work on several computers.
 
 use std::path::Path;
 
@@ -69,7 +70,8 @@ pub async fn sign_in<'a>(
     name: &'a str,
     start: impl AsyncFnOnce(Options) -> Result<(Chat, Events), ConnectError>,
 ) -> Result<(String, &'a str), Trouble> {
-    // The account is kept under its name; a suffix only tells it apart from others.
+    // The account is stored under its name. The suffix only distinguishes it from others with that
+    // name.
     let nick = name.split('~').next().unwrap_or(name);
     let options = run.args.options(Answers::Anywhere, PATIENCE)?;
     let options = Options { nick: Some(nick.to_owned()), outbox: OutboxAt::Nowhere, ..options };
@@ -92,7 +94,7 @@ pub async fn sign_in<'a>(
     Ok((state.nick, nick))
 }
 
-/// The account that was kept where the new one will be.
+/// Returns the account that is stored where the new one will be saved.
 fn kept(cluster: &Cluster, options: &Options, nick: &str) -> Option<(IdentityFile, AccountId)> {
     let file = match &options.identity {
         IdentityAt::File(file) => IdentityFile::new(file.clone()),

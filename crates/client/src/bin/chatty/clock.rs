@@ -1,4 +1,4 @@
-//! This machine's clock, how it shows a moment here, and when something ends by the servers' clock.
+//! The local clock, local time formatting, and expiry times by the servers' clock.
 
 use std::sync::OnceLock;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -9,8 +9,8 @@ use jiff::{Timestamp, ZonedDateTime};
 
 const DAY_MS: u64 = 86_400_000;
 
-/// The moment this many days from now, in unix milliseconds. Servers judge whether it has come, so it is counted from
-/// their clock: by this machine's it might be over already.
+/// The time `days` from now, in Unix milliseconds. Servers enforce expiry, so this counts from
+/// their clock. A time based on the local clock might already have passed.
 pub async fn in_days(chat: &Chat, days: u32) -> Result<u64, ConnectError> {
     Ok(chat.clock_ms().await?.saturating_add(u64::from(days) * DAY_MS))
 }
@@ -21,8 +21,8 @@ pub fn now_ms() -> u64 {
     u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// A moment as the clocks here show it (by `$TZ`, else by the system's setting): `HH:MM:SS`, on another
-/// day than today `YYYY-MM-DD HH:MM:SS`.
+/// Formats a time in the local time zone (`$TZ`, else the system's): `HH:MM:SS` for today,
+/// otherwise `YYYY-MM-DD HH:MM:SS`.
 pub fn moment(unix_ms: u64) -> String {
     static HERE: OnceLock<TimeZone> = OnceLock::new();
     let here = HERE.get_or_init(|| TimeZone::try_system().unwrap_or(TimeZone::UTC));
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_moment_is_told_in_local_time_and_with_its_date_unless_that_is_today() {
+    fn time_is_local_and_includes_date_unless_today() {
         let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
         // 23:30 UTC on 30 June 2026, then noon on the next two days, and noon in the next winter.
         let late = 1_782_862_200_000;
@@ -54,7 +54,7 @@ mod tests {
         assert_eq!(moment_in(&berlin, late, winter), "2026-07-01 01:30:00");
         assert_eq!(moment_in(&berlin, winter, winter), "13:00:00");
         assert_eq!(moment_in(&TimeZone::UTC, late, next), "2026-06-30 23:30:00");
-        // A server's clock can say anything.
+        // A server's clock can have any value.
         assert!(moment_in(&berlin, u64::MAX, next).starts_with("9999-12-"));
     }
 }

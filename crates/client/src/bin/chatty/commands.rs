@@ -1,4 +1,5 @@
-//! Commands that ask one thing and print the answer.
+//! The context shared by all subcommands, and the subcommands that make one request and print the
+//! answer.
 
 use std::cell::OnceCell;
 use std::time::Duration;
@@ -16,10 +17,10 @@ use crate::out::{self, Out};
 
 /// How long a command waits for a server, and for its answer.
 pub const PATIENCE: Duration = Duration::from_secs(10);
-/// As long as the contract says when one server alone may answer.
+/// The timeout that the contract specifies when only one server may answer.
 const PATIENCE_PINNED: Duration = Duration::from_secs(30);
 
-/// One run of the program, for a command: what was typed, the cluster it is about, and where results go.
+/// The context of a subcommand: its arguments, its cluster and its output.
 pub struct Run {
     pub args: Args,
     pub cluster: Cluster,
@@ -33,12 +34,13 @@ impl Run {
         Self { args, cluster, out, chat: OnceCell::new() }
     }
 
-    /// Attaches, until the command is done. Troubles are told on standard error.
+    /// Attaches for the duration of the command. Connection problems are reported on standard
+    /// error.
     pub async fn connect(&self, answers: Answers) -> Result<&Chat, Trouble> {
         self.connect_with(answers, None).await
     }
 
-    /// The same, perhaps with the secret of a link to be shown at the door.
+    /// Like [`Self::connect`], optionally presenting the secret of a link.
     pub async fn connect_with(
         &self,
         answers: Answers,
@@ -63,7 +65,7 @@ impl Run {
         }
     }
 
-    /// Says goodbye, if the command has attached.
+    /// Detaches, if the command has attached.
     pub async fn end(&self) {
         if let Some(chat) = self.chat.get() {
             chat.leave_cluster().await;
@@ -71,10 +73,10 @@ impl Run {
     }
 }
 
-/// Tells a session's troubles on standard error.
+/// Reports a session's problems on standard error.
 pub async fn note_all(mut events: Events) {
     while let Some(event) = events.next().await {
-        // A name that is taken comes back in the answer of `nick`, too: said there.
+        // A taken name also comes back in the answer to `nick`, and is reported there.
         out::note_event(&event);
         if matches!(event, Event::Ended(_)) {
             return;
@@ -82,8 +84,8 @@ pub async fn note_all(mut events: Events) {
     }
 }
 
-/// The last lines of a room just opened: those that came with it and, when these are fewer than
-/// asked for (a server gives so many lines and bytes at once), those before.
+/// The most recent messages of a room that was just opened. A server limits the entries and bytes
+/// per response, so earlier ones are fetched if fewer than `last` came with it.
 pub async fn last_messages(
     chat: &Chat,
     opened: &RoomOpened,
@@ -141,22 +143,22 @@ pub async fn nick(run: &Run, nick: &str) -> Result<(), Trouble> {
     })
 }
 
-/// That there is no such room, in words, with the one that may be meant.
+/// The error message for a missing room, with a suggestion if one has a similar name.
 pub async fn no_room(chat: &Chat, room: &str) -> String {
     misspelt(chat, room)
         .await
         .unwrap_or_else(|| format!("there is no room {room}; `chatty rooms` lists the rooms"))
 }
 
-/// The same, if there is a room with nearly that name.
+/// That message, only if a room has a similar name.
 pub async fn misspelt(chat: &Chat, room: &str) -> Option<String> {
-    // Without the list there is no advice, and no other harm.
+    // Without the list, only the suggestion is lost.
     let rooms = chat.rooms().await.unwrap_or_default();
     let name = nearest(room, rooms.iter().map(|room| room.name.as_str()))?;
     Some(format!("there is no room {room}; did you mean {name}?"))
 }
 
-/// A room that has to be there, by the name its founder wrote.
+/// Returns the room's name as its founder spelled it, or fails if it doesn't exist.
 pub async fn room_there(chat: &Chat, room: &str) -> Result<String, Trouble> {
     match chat.find_room(room).await? {
         Some(name) => Ok(name),
@@ -164,7 +166,7 @@ pub async fn room_there(chat: &Chat, room: &str) -> Result<String, Trouble> {
     }
 }
 
-/// A room, or `@nick` for the direct messages with somebody.
+/// Parses a room name, or `@nick` for a direct conversation.
 pub fn target(room: &str) -> Result<Target, Trouble> {
     match room.strip_prefix('@') {
         Some(nick) => Ok(Target::Nick(nick.to_owned())),
@@ -179,7 +181,7 @@ pub async fn history(run: &Run, room: &str, last: u64) -> Result<(), Trouble> {
     let of = target(room)?;
     let chat = run.connect(Answers::ThatServer).await?;
     let history = chat.history(of.clone(), last).await?;
-    // Programs ask for rooms in which nobody has said anything yet: that is no failure.
+    // Scripts query rooms that have no messages yet, so this is not a failure.
     if let (Target::Room(room), true) = (&of, history.messages.is_empty())
         && chat.find_room(room).await?.is_none()
     {
@@ -214,7 +216,7 @@ pub async fn who(run: &Run, room: &str) -> Result<(), Trouble> {
     let chat = run.connect(Answers::ThatServer).await?;
     let found = chat.find_room(room).await?;
     let people = chat.who(room).await?;
-    // As in `history`. Somebody may be waiting for the room.
+    // As in `history`: someone may be waiting for the room to be created.
     if found.is_none() && people.is_empty() {
         out::complain(&no_room(chat, room).await);
     }
@@ -290,7 +292,7 @@ pub async fn topic(run: &Run, room: &str, text: Option<&str>) -> Result<(), Trou
     let chat = run.connect(Answers::Anywhere).await?;
     let room = &room_there(chat, room).await?;
     let topic = chat.topic(room, text).await?;
-    // Servers of the first release do not tell.
+    // Servers of the first release don't report this.
     let set = match topic.as_str() {
         "" => None,
         topic => chat.topic_set(room, topic).await.unwrap_or_default(),

@@ -1,5 +1,5 @@
-//! Standard input as texts: each line one, or all of it. A line that is no text is told as such and
-//! does not end the reading.
+//! Reads standard input as messages, either one per line or as a whole. An invalid line is reported
+//! and reading continues.
 
 mod decode;
 
@@ -9,17 +9,17 @@ use tokio::sync::mpsc;
 use crate::Trouble;
 use decode::Decoder;
 
-/// Most bytes read at once.
+/// The maximum size of one read.
 const CHUNK_BYTES: usize = 64 * 1024;
 
-/// What is said of a line in another encoding.
+/// The error for a line in another encoding.
 pub const NOT_UTF8: &str = "the text is not UTF-8: convert it first, for example with iconv";
 
-/// A line without its end (a line feed, and a carriage return before it), or what is wrong with it.
+/// A line without its terminator (LF or CRLF), or why it is invalid.
 pub type Line = Result<String, String>;
 
-/// Reads standard input to its end, lines of at most `max` bytes. A task of its own: giving up half
-/// a line would lose it.
+/// Reads standard input to its end, in lines of at most `max` bytes. Run it as its own task,
+/// because cancelling it would lose a partial line.
 pub async fn read(max: usize, to: mpsc::Sender<std::io::Result<Line>>) {
     let mut stdin = tokio::io::stdin();
     let mut chunk = vec![0; CHUNK_BYTES];
@@ -28,7 +28,7 @@ pub async fn read(max: usize, to: mpsc::Sender<std::io::Result<Line>>) {
         let read = match stdin.read(&mut chunk).await {
             Ok(count) => chunk.get(..count).unwrap_or_default(),
             Err(error) => {
-                // An error means that nobody wants to hear it.
+                // An error means that the receiver is gone.
                 let _ = to.send(Err(error)).await;
                 return;
             }
@@ -45,10 +45,11 @@ pub async fn read(max: usize, to: mpsc::Sender<std::io::Result<Line>>) {
     }
 }
 
-/// All of standard input as one text of at most `max` bytes, without the end of its last line.
+/// Reads all of standard input as one text of at most `max` bytes, without the final line
+/// terminator.
 ///
 /// # Errors
-/// It is longer, or no text. No more of it is read than shows that.
+/// The input is too long or is not text. Reading stops as soon as that is known.
 pub async fn whole(max: usize) -> Result<String, Trouble> {
     whole_of(tokio::io::stdin(), max).await
 }
@@ -69,7 +70,7 @@ async fn whole_of<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<Strin
             break;
         }
         decoder.push(chunk.get(..count).unwrap_or_default(), &mut text);
-        // Two more for the end of the last line.
+        // Allow two more bytes for the final line terminator.
         if text.len() > max + 2 {
             return Err(too_long());
         }
@@ -87,10 +88,10 @@ async fn whole_of<R: AsyncRead + Unpin>(mut from: R, max: usize) -> Result<Strin
     })
 }
 
-/// The text of a whole file, whose mark is no part of it.
+/// Decodes a whole file, without its byte order mark.
 ///
 /// # Errors
-/// It is in another encoding; what to do.
+/// The encoding is unsupported. The error says how to convert it.
 pub fn text_of(bytes: &[u8]) -> Result<String, &'static str> {
     let (mut decoder, mut text) = (Decoder::default(), Vec::new());
     decoder.push(bytes, &mut text);
@@ -98,30 +99,30 @@ pub fn text_of(bytes: &[u8]) -> Result<String, &'static str> {
     String::from_utf8(text).map_err(|_| NOT_UTF8)
 }
 
-/// Bytes in as they come, lines out.
+/// Splits a byte stream into lines incrementally.
 pub struct Lines {
     max: usize,
     decoder: Decoder,
-    /// The line that has not ended yet, as far as it is kept …
+    /// The retained part of the current line.
     line: Vec<u8>,
-    /// … and how long it is.
+    /// The full length of the current line.
     length: usize,
 }
 
 impl Lines {
-    /// Lines of at most so many bytes.
+    /// Creates a splitter for lines of at most `max` bytes.
     pub fn new(max: usize) -> Self {
         Self { max, decoder: Decoder::default(), line: Vec::new(), length: 0 }
     }
 
-    /// The lines that end with these bytes.
+    /// Returns the lines that these bytes complete.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<Line> {
         let mut text = Vec::with_capacity(bytes.len());
         self.decoder.push(bytes, &mut text);
         self.cut(&text)
     }
 
-    /// The last line, if it has no end of its own.
+    /// Returns the last line, if it has no terminator.
     fn finish(&mut self) -> Vec<Line> {
         let mut text = Vec::new();
         self.decoder.finish(&mut text);
@@ -146,10 +147,10 @@ impl Lines {
         lines
     }
 
-    /// A line that is too long is read to its end and not kept.
+    /// A line that is too long is read to its end and discarded.
     fn add(&mut self, part: &[u8]) {
         self.length += part.len();
-        // One more for a carriage return.
+        // Allow one more byte for a carriage return.
         if self.length <= self.max + 1 {
             self.line.extend_from_slice(part);
         }
@@ -171,7 +172,7 @@ mod tests {
 
     const MAX: usize = 100;
 
-    /// The lines of an input that comes in pieces of so many bytes.
+    /// The lines of an input that arrives in chunks of this size.
     fn in_pieces(input: &[u8], of: usize) -> Vec<Line> {
         let mut lines = Lines::new(MAX);
         let mut found: Vec<_> = input.chunks(of).flat_map(|piece| lines.push(piece)).collect();
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_byte_order_mark_tells_the_encoding_and_is_no_part_of_the_text() {
+    fn byte_order_mark_selects_encoding_and_is_stripped() {
         let text = "first\r\n\r\nlast 👍🏽 ä\r\n";
         let lines = ["first", "", "last 👍🏽 ä"];
         assert_lines(format!("\u{feff}{text}").as_bytes(), &lines);
@@ -209,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_told_by_its_line() {
+    fn invalid_lines_are_reported_individually() {
         let mut input = b"caf\xe9\n".to_vec();
         input.extend(vec![b'x'; MAX]);
         input.push(b'\n');
@@ -223,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn half_a_character_of_utf16_is_no_text_and_the_next_line_is_one() {
+    fn incomplete_utf16_character_fails_only_its_line() {
         let read = in_pieces(b"\xff\xfea\0\x3d\xd8\n\0b\0", 3);
         assert!(read[0].is_err(), "{read:?}");
         assert_eq!(read[1..], [Ok("b".to_owned())]);
@@ -239,7 +240,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_of_the_input_is_one_text_without_its_last_line_end() {
+    async fn read_all_strips_final_line_terminator() {
         let is = |text: &str| Ok(text.to_owned());
         assert_eq!(whole(b"one\n\ntwo\n").await, is("one\n\ntwo"));
         assert_eq!(whole(b"\xef\xbb\xbfone\r\n").await, is("one"));
@@ -250,7 +251,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_input_that_is_no_message_is_refused_as_a_whole() {
+    async fn read_all_rejects_oversized_or_invalid_input() {
         let why = whole("x".repeat(MAX + 1).as_bytes()).await.unwrap_err();
         assert!(why.contains("100 bytes") && why.contains("--stdin"), "{why}");
         let why = whole(b"one\ntwo\ncaf\xe9\n").await.unwrap_err();

@@ -1,5 +1,5 @@
-//! `own` and `accept`: links that let people do something. They are read from standard input, so that their
-//! secrets stand in no list of processes and in no history of a shell.
+//! `own` and `accept`: redeeming ownership and invitation links. Links are read from standard
+//! input, which keeps their secrets out of the process list and the shell history.
 
 use std::io::{self, BufRead, IsTerminal as _, Read as _};
 
@@ -15,17 +15,17 @@ use crate::commands::Run;
 use crate::objects::DoneObject;
 use crate::out;
 
-/// Bytes of the secret in a link that makes an owner …
+/// The size of the secret in an ownership link.
 const OWNER_BYTES: usize = 32;
-/// … and in an invitation.
+/// The size of the secret in an invitation.
 const INVITATION_BYTES: usize = 16;
-/// Bytes that are read of what is pasted. The longest link names 64 servers.
+/// The maximum size of pasted input. The longest link names 64 servers.
 const PASTED_BYTES_MAX: u64 = 32 * 1024;
 
-/// The link that a command is about: its cluster and its secret. Nothing for other commands.
+/// The cluster and secret of the command's link, or `None` if the command takes no link.
 ///
 /// # Errors
-/// It is no such link, or its cluster is not known.
+/// The link is invalid or of the wrong kind, or its cluster is unknown.
 pub fn given(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     let (typed, wanted) = match &args.command {
         Some(Command::Own { link }) => (link, Purpose::Own),
@@ -54,11 +54,11 @@ pub fn given(args: &Args) -> Result<Option<(Cluster, Secret)>, Trouble> {
     };
     let named = args.cluster();
     if !place.starts_with("chatty://") {
-        // That of a page, which does not say where programs go.
+        // A web link doesn't say where native clients connect.
         return Ok(Some((named?, secret)));
     }
     let linked = Cluster::parse_url(place)?;
-    // The same cluster from its folder is known by more.
+    // If it is the same cluster, its folder has more details than the link.
     let named = named.ok().filter(|named| named.authority == linked.authority);
     Ok(Some((named.unwrap_or(linked), secret)))
 }
@@ -77,8 +77,9 @@ pub fn pasted() -> Result<String, Trouble> {
     Ok(read(input, || ask("the link is incomplete: paste the rest, and press Enter"))?)
 }
 
-/// Reads a link to its end, also one that a mail broke into lines: the shell would take the rest for a command,
-/// and keep the secret. `goes_on` is called where more is needed; an empty line ends it all the same.
+/// Reads a whole link, even if email wrapped it across lines. Otherwise the shell would run the
+/// rest as a command and store the secret in its history. `goes_on` is called when more input is
+/// needed. An empty line ends the input regardless.
 fn read(mut from: impl BufRead, goes_on: impl Fn()) -> io::Result<String> {
     let mut pasted = String::new();
     loop {
@@ -96,7 +97,7 @@ fn read(mut from: impl BufRead, goes_on: impl Fn()) -> io::Result<String> {
     }
 }
 
-/// Whether nothing is missing at the end. What does not begin as a link is no part of one.
+/// Whether the link needs no more input. Text that doesn't start like a link counts as complete.
 fn is_whole(text: &str) -> bool {
     let is_whole = |(_, purpose, secret): (&str, Purpose, Secret)| {
         let wanted = match purpose {
@@ -110,7 +111,8 @@ fn is_whole(text: &str) -> bool {
     !is_begun || is_reset || parts(text).is_some_and(is_whole)
 }
 
-/// Has `chatty` alone talk there from now on, and says so, or how to talk there if it talks somewhere else.
+/// Makes this the default cluster and tells the user. If another cluster takes precedence, explains
+/// how to select this one.
 pub fn remember(cluster: &Cluster) {
     let is_usual = || Cluster::usual().is_ok_and(|usual| usual.authority == cluster.authority);
     let was_usual = is_usual();
@@ -164,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_is_read_to_its_end_wherever_a_mail_broke_it() {
+    fn link_wrapped_at_any_position_is_read_completely() {
         let hash = "0f".repeat(32);
         for (purpose, bytes) in [(Purpose::Own, OWNER_BYTES), (Purpose::Join, INVITATION_BYTES)] {
             let made = link(
@@ -182,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_asked_for_more_of_what_is_no_link_nor_after_an_empty_line() {
+    fn reading_stops_at_non_link_or_empty_line() {
         for (typed, taken) in
             [("lobby\nnext", "lobby"), ("chatty://a:1/#0f\n\nnext", "chatty://a:1/#0f")]
         {

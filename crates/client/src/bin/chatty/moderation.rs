@@ -1,4 +1,4 @@
-//! `ban`, `quiet`, `room`, `let-in`, `hand-over` and `group`: looking after rooms.
+//! `ban`, `quiet`, `room`, `let-in`, `hand-over` and `group`: room moderation.
 
 use std::time::Duration;
 
@@ -180,13 +180,13 @@ fn done<'a>(kind: &'static str, room: &'a str, nick: &'a str) -> DoneObject<'a> 
     DoneObject { kind, room: Some(room), nick: Some(nick), ..DoneObject::default() }
 }
 
-/// What was done to somebody, in words.
+/// Describes an action taken on a user.
 fn line(before: &str, nick: &str, what: &str, room: &str) -> String {
     let text = format!("{before} {} {what} {}", safe::one_line(nick), safe::one_line(room));
     text.trim_start().to_owned()
 }
 
-/// Of two flags the one that is set, with its word.
+/// Returns whichever of two flags is set, with its name.
 fn either<T>(
     one: (bool, T, &'static str),
     other: (bool, T, &'static str),

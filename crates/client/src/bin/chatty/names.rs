@@ -1,4 +1,4 @@
-//! `new`, `rename` and `delete`, and what `send` says of a room that it makes.
+//! `new`, `rename` and `delete`, and the warning that `send` prints when it creates a room.
 
 use std::io::IsTerminal as _;
 
@@ -39,15 +39,15 @@ pub async fn delete(run: &Run, room: &str) -> Result<(), Trouble> {
     run.out.put(&object, |_| format!("deleted {}", safe::one_line(room)))
 }
 
-/// What to tell a person at a terminal who writes to a room that does not exist yet: he may have mistyped it. Ask
-/// before the message is sent.
+/// The warning for a user at a terminal who sends to a room that doesn't exist yet, since the name
+/// may be a typo. Call this before sending the message.
 pub async fn new_room(chat: &Chat, to: &Target) -> Option<String> {
     let Target::Room(room) = to else { return None };
     let has_reader = std::io::stderr().is_terminal();
     if !has_reader || !matches!(chat.find_room(room).await, Ok(None)) {
         return None;
     }
-    // Without the list there is no advice, and no other harm. The new room may be in it by now.
+    // Without the list, only the suggestion is lost. The list may already include the new room.
     let rooms = chat.rooms().await.unwrap_or_default();
     let others =
         rooms.iter().map(|room| room.name.as_str()).filter(|name| fold(name) != fold(room));
@@ -57,7 +57,7 @@ pub async fn new_room(chat: &Chat, to: &Target) -> Option<String> {
     Some(format!("{room} is a new room.{near} To undo: `chatty delete {typed}`"))
 }
 
-/// A name as it is typed into a shell.
+/// Quotes a name for a shell.
 fn in_a_shell(name: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
     if name.chars().all(is_plain) {
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_that_a_shell_would_read_is_quoted() {
+    fn names_with_shell_metacharacters_are_quoted() {
         let typed = ["tea-2", "thé", "a;b", "it's"].map(in_a_shell);
         assert_eq!(typed, ["tea-2", "thé", "'a;b'", r"'it'\''s'"]);
     }

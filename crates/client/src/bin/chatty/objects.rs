@@ -1,4 +1,4 @@
-//! The JSON objects: what `docs/scripts.md` documents. Field order is the order written.
+//! The JSON objects that `docs/scripts.md` documents. Fields are written in declaration order.
 
 use chatty_client::safe::rfc3339;
 use chatty_client::{Failure, Happening, Left, Level, Message, MessageState, Target, What, Why};
@@ -9,8 +9,8 @@ use serde::Serialize;
 /// A message, as `tail`, `history` and `join` show it.
 #[derive(Serialize)]
 pub struct MessageObject<'a> {
-    /// `dm` for a direct message, `pinned` for one that whoever joins is shown; a message of a room has no
-    /// type.
+    /// `dm` for a direct message, `pinned` for a pinned message shown on joining. An ordinary room
+    /// message has no type.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     kind: Option<&'static str>,
     room: &'a str,
@@ -51,7 +51,7 @@ impl<'a> MessageObject<'a> {
     }
 }
 
-/// Anything else that happened.
+/// Any event other than a message.
 #[derive(Serialize)]
 pub struct EventObject<'a> {
     #[serde(rename = "type")]
@@ -78,7 +78,7 @@ pub struct EventObject<'a> {
     late: bool,
 }
 
-/// How long messages are kept; 0: for ever.
+/// A retention policy. 0 means no limit.
 #[derive(Serialize)]
 pub struct KeepObject {
     seconds: u64,
@@ -139,7 +139,7 @@ impl<'a> EventObject<'a> {
     }
 }
 
-/// This session was put out of a room.
+/// This session was removed from a room.
 #[derive(Serialize)]
 pub struct ClosedObject<'a> {
     #[serde(rename = "type")]
@@ -180,7 +180,7 @@ impl Receipt {
     }
 }
 
-/// How safe a message is.
+/// How durable a message is.
 #[derive(Serialize)]
 struct State {
     mid: String,
@@ -206,14 +206,14 @@ impl State {
     }
 }
 
-/// A line of `send` that was not said.
+/// An input line of `send` that failed.
 #[derive(Serialize)]
 pub struct RefusedObject<'a> {
     #[serde(rename = "type")]
     kind: &'static str,
     pub line: u64,
     pub reason: &'a str,
-    /// It may have been said all the same.
+    /// The message may have been posted anyway.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsure: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -226,7 +226,7 @@ impl<'a> RefusedObject<'a> {
     }
 }
 
-/// The lines up to this one are in the outbox's file.
+/// Reports that the input lines up to this one are persisted in the outbox.
 #[derive(Serialize)]
 pub struct KeptObject {
     #[serde(rename = "type")]
@@ -240,7 +240,7 @@ impl KeptObject {
     }
 }
 
-/// What became of a message that an earlier run left in the outbox.
+/// The outcome of a message that an earlier run left in the outbox.
 #[derive(Serialize)]
 pub struct LeftObject<'a> {
     #[serde(rename = "type")]
@@ -251,7 +251,7 @@ pub struct LeftObject<'a> {
     state: Option<State>,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
-    /// It may have been said all the same.
+    /// The message may have been posted anyway.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unsure: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -272,7 +272,7 @@ impl<'a> LeftObject<'a> {
     }
 }
 
-/// Where a message goes, as `room` of a message.
+/// Formats a recipient for the `room` field of a message.
 pub fn place(to: &Target) -> String {
     match to {
         Target::Room(room) => room.clone(),
@@ -297,7 +297,7 @@ impl<'a> RoomObject<'a> {
     }
 }
 
-/// Somebody in a room.
+/// A participant of a room.
 #[derive(Serialize)]
 pub struct PersonObject<'a> {
     room: &'a str,
@@ -323,7 +323,7 @@ impl<'a> PersonObject<'a> {
     }
 }
 
-/// What was done, for commands that only do something.
+/// The confirmation of a command that has no other result.
 #[derive(Default, Serialize)]
 pub struct DoneObject<'a> {
     #[serde(rename = "type")]
@@ -349,7 +349,7 @@ pub struct DoneObject<'a> {
     pub time: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep: Option<KeepObject>,
-    /// For how long; 0: for good.
+    /// The duration. 0 means permanent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub seconds: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -382,7 +382,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_refused_says_why_and_whether_it_may_have_been_said_all_the_same() {
+    fn refusal_includes_reason_code_and_uncertainty() {
         let written = |unsure, why| {
             chatty_client::safe::json(&RefusedObject::new(8, "out", unsure, why)).unwrap()
         };
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_is_no_message_has_a_type() {
+    fn everything_but_room_messages_has_a_type() {
         let direct = Message { to: Some("bob".into()), room: "@bob".into(), ..message() };
         let written = chatty_client::safe::json(&MessageObject::direct(&direct)).unwrap();
         assert!(written.starts_with(r#"{"type":"dm","room":"@bob""#), "{written}");

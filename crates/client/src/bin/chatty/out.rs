@@ -1,4 +1,4 @@
-//! Standard output for results, standard error for everything else.
+//! Prints results to standard output and everything else to standard error.
 
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 
@@ -13,7 +13,7 @@ use crate::Trouble;
 use crate::clock::moment;
 use crate::objects::{ClosedObject, EventObject, MessageObject};
 
-/// How results are written.
+/// Prints results as text or JSON.
 #[derive(Clone, Copy, Debug)]
 pub struct Out {
     form: Form,
@@ -26,7 +26,8 @@ enum Form {
     Plain,
 }
 
-/// Whether colours are used: on a terminal, unless the user says no (<https://no-color.org>).
+/// Whether to use colours. They are on for a terminal unless the user opts out
+/// (<https://no-color.org>).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Paint {
     Colours,
@@ -39,7 +40,7 @@ impl Paint {
         if !unwanted && std::io::stdout().is_terminal() { Self::Colours } else { Self::None }
     }
 
-    /// Text in a colour of the terminal's palette (an `SGR` parameter; empty: as it is).
+    /// Styles text with an SGR parameter. An empty parameter leaves it unchanged.
     pub fn text(self, sgr: &str, text: &str) -> String {
         match self {
             Self::Colours if !sgr.is_empty() => format!("\x1b[{sgr}m{text}\x1b[0m"),
@@ -47,18 +48,18 @@ impl Paint {
         }
     }
 
-    /// A name, in a colour of its own.
+    /// A name in its own colour.
     pub fn nick(self, nick: &str) -> String {
         self.text(colour_of(nick), &safe::one_line(nick))
     }
 
-    /// What is not said by anybody.
+    /// Dims text that is not part of a message.
     pub fn quiet(self, text: &str) -> String {
         self.text("2", text)
     }
 }
 
-/// The colour of a name (an `SGR` parameter): the same each time.
+/// The SGR parameter of a name's colour, which is always the same for that name.
 pub fn colour_of(nick: &str) -> &'static str {
     let sum = nick.bytes().fold(7u32, |sum, byte| sum.wrapping_mul(31) ^ u32::from(byte));
     ["31", "32", "33", "34", "35", "36"][(sum % 6) as usize]
@@ -69,7 +70,7 @@ impl Out {
         Self { form: if json { Form::Json } else { Form::Plain }, paint: Paint::of_stdout() }
     }
 
-    /// Writes an object, or for a person a line; flushed at once.
+    /// Prints an object as JSON, or a line of text, and flushes.
     pub fn put<T: serde::Serialize>(
         self,
         object: &T,
@@ -82,7 +83,7 @@ impl Out {
         print(&line)
     }
 
-    /// Writes an object that says nothing to a person.
+    /// Prints an object that has no text form.
     pub fn put_json<T: serde::Serialize>(self, object: &T) -> Result<(), Trouble> {
         match self.form {
             Form::Json => self.put(object, |_| String::new()),
@@ -115,12 +116,12 @@ impl Out {
     }
 }
 
-/// A line on standard output, flushed at once.
+/// Prints a line to standard output and flushes.
 pub fn print(line: &str) -> Result<(), Trouble> {
     let mut stdout = std::io::stdout().lock();
     let written = writeln!(stdout, "{line}").and_then(|()| stdout.flush());
     written.map_err(|error| match error.kind() {
-        // A reader that went away wants no more and no complaint either.
+        // A closed pipe ends the program without an error message.
         ErrorKind::BrokenPipe => Trouble::Silent,
         _ => Trouble::Say(format!("can't write to standard output: {error}")),
     })
@@ -135,7 +136,7 @@ fn message_line(paint: Paint, message: &Message) -> String {
     format!("{time} {room} {late}{nick}: {text}")
 }
 
-/// What happened, in words.
+/// Describes an event.
 pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
     let nick = safe::one_line(&happening.nick);
     let what = match &happening.what {
@@ -160,7 +161,7 @@ pub fn happening_line(happening: &Happening, is_ban: bool) -> String {
     }
 }
 
-/// Why a room was closed, in words.
+/// Describes why a room was closed.
 pub fn closed_line(closed: &RoomClosed, rejoin: Rejoin) -> String {
     let room = safe::one_line(&closed.name);
     match &closed.why {
@@ -184,30 +185,31 @@ fn because(reason: &str) -> String {
     if reason.is_empty() { String::new() } else { format!(" ({})", safe::one_line(reason)) }
 }
 
-/// So many of something, in words: one of it has another name than many.
+/// Formats a count with its singular or plural noun.
 pub fn count(count: u64, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-/// So many messages, in words.
+/// Formats a number of messages.
 pub fn messages(many: u64) -> String {
     count(many, "message", "messages")
 }
 
-/// One line on standard error.
+/// Prints an error to standard error.
 pub fn complain(text: &str) {
     note(&format!("chatty: {text}"));
 }
 
-/// One line on standard error; when even that is gone, nobody is left to be told.
+/// Prints a line to standard error. A failure is ignored, because there is nowhere left to report
+/// it.
 pub fn note(text: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{}", safe::one_line(text));
 }
 
-/// What a person running a command should know of the session's troubles.
+/// Reports the session events that the user of a command should know about.
 pub fn note_event(event: &Event) {
     match event {
-        // What is held back was told.
+        // This was already reported as `Event::Held`.
         Event::Lost { why: LostWhy::Looking, .. } => {}
         Event::Lost { server, why } => note(&format!("{server}: {why}; switching servers")),
         Event::Attached(attached) => {
@@ -230,12 +232,12 @@ pub fn note_event(event: &Event) {
     }
 }
 
-/// That nothing can be said now, in words.
+/// Explains why messages can't be sent right now.
 pub fn held_line(server: &Slot, why: &LostWhy) -> String {
     chatty_view::trouble::held(server.as_str(), why)
 }
 
-/// What a server lacks that was seen elsewhere, in words.
+/// Warns that a server lacks events that the client has seen elsewhere.
 pub fn stale_line(attached: &Attached) -> Option<String> {
     let missing: u64 = attached.stale.iter().map(|(_, missing)| missing).sum();
     (missing > 0).then(|| {
@@ -246,7 +248,7 @@ pub fn stale_line(attached: &Attached) -> Option<String> {
     })
 }
 
-/// Why an answer may not be all there is, in words.
+/// Explains why an answer may be incomplete.
 pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
     if !unreachable.is_empty() {
         let names: Vec<_> = unreachable.iter().map(|slot| slot.as_str()).collect();
@@ -255,14 +257,14 @@ pub fn incomplete_line(complete: bool, unreachable: &[Slot]) -> Option<String> {
     (!complete).then(|| "incomplete: this server may be missing data that the others have".into())
 }
 
-/// Whether an answer is all there is, on standard error if not.
+/// Warns on standard error if an answer may be incomplete.
 pub fn note_complete(complete: bool, unreachable: &[Slot]) {
     if let Some(why) = incomplete_line(complete, unreachable) {
         note(&why);
     }
 }
 
-/// That messages have no answer, and what becomes of them: so many are in the outbox.
+/// Explains what happens to `count` unacknowledged messages, of which `kept` are in the outbox.
 pub fn unacknowledged(count: usize, kept: usize) -> String {
     let next = match count.saturating_sub(kept) {
         _ if kept == 0 => String::new(),
@@ -272,7 +274,7 @@ pub fn unacknowledged(count: usize, kept: usize) -> String {
     format!("{count} of your messages were not acknowledged{next}")
 }
 
-/// How long messages are kept, in words.
+/// Describes a retention policy.
 pub fn kept(keep: Retention) -> String {
     const DAY_MS: u64 = 86_400_000;
     let age = match keep.age_ms {
@@ -297,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_of_something_is_not_called_many() {
+    fn counts_use_singular_for_one() {
         let keep = |days: u64, messages| kept(Retention { age_ms: days * 86_400_000, messages });
         assert_eq!(
             [messages(0), messages(1), messages(2)],

@@ -1,4 +1,4 @@
-//! `people`, `suspend`, `free` and `appoint`: what the owner of a cluster looks after.
+//! `people`, `suspend`, `free` and `appoint`: cluster administration for its owner.
 
 use chatty_client::Chat;
 use chatty_client::safe::{self, rfc3339};
@@ -14,7 +14,7 @@ use crate::commands::Run;
 use crate::objects::DoneObject;
 use crate::out::Out;
 
-/// Somebody with an account.
+/// An account of the cluster.
 #[derive(Serialize)]
 struct ResidentObject<'a> {
     nick: &'a str,
@@ -100,7 +100,7 @@ pub async fn rooms(run: &Run) -> Result<(), Trouble> {
     Ok(())
 }
 
-/// Shuts somebody out for this many days, or for good.
+/// Suspends a user for this many days, or permanently.
 pub async fn suspend(
     run: &Run,
     whom: &str,
@@ -116,7 +116,7 @@ pub async fn suspend(
     tell(run.out, "suspended", whom, reason)
 }
 
-/// Lets somebody in again.
+/// Lifts a suspension.
 pub async fn readmit(run: &Run, whom: &str) -> Result<(), Trouble> {
     let chat = run.connect(Answers::Anywhere).await?;
     chat.suspend(whom, Term::Over, "").await?;

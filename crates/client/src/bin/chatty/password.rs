@@ -1,5 +1,5 @@
-//! Where a command gets a password: from a file, from standard input, or from the person at the terminal, who does not
-//! see what he types. Never from its arguments: those stand in the list of processes and in the shell's history.
+//! Reads passwords from a file, from standard input, or from the terminal without echo. They are
+//! never taken from arguments, which appear in the process list and the shell history.
 
 use std::io::{self, IsTerminal as _, Read as _};
 use std::path::Path;
@@ -12,22 +12,23 @@ use crate::Trouble;
 use crate::lines::text_of;
 use crate::out;
 
-/// More than the passwords of any command take.
+/// An upper bound on the size of any command's passwords.
 const BYTES_MAX: u64 = 64 * 1024;
 
-/// Gives a command its passwords, one after the other.
+/// Supplies a command's passwords in order.
 pub enum Passwords {
-    /// A line each.
+    /// One per line.
     Lines(std::vec::IntoIter<String>),
-    /// The person types them.
+    /// The user types them.
     Person,
 }
 
 impl Passwords {
-    /// From that file, else from standard input if that is no terminal.
+    /// Reads from the file if given, else from standard input if it is not a terminal, else
+    /// prompts.
     ///
     /// # Errors
-    /// It cannot be read.
+    /// The input cannot be read.
     pub fn new(file: Option<&Path>) -> Result<Self, Trouble> {
         let mut bytes = Vec::new();
         match file {
@@ -49,7 +50,7 @@ impl Passwords {
         Ok(Self::Lines(lines.into_iter()))
     }
 
-    /// The next one.
+    /// Returns the next password.
     ///
     /// # Errors
     /// There is none.
@@ -64,7 +65,7 @@ impl Passwords {
         Ok(Secret::new(password))
     }
 
-    /// A new one. A person types it twice.
+    /// Returns a new password. At a prompt, the user types it twice.
     ///
     /// # Errors
     /// There is none, or it is too short.
@@ -78,17 +79,18 @@ impl Passwords {
     }
 }
 
-/// The mark that editors put in front would be a letter of the password that nobody can type.
+/// Splits the input into lines. An editor's byte order mark is stripped, or it would become an
+/// untypable part of the password.
 fn lines(bytes: &[u8]) -> Result<Vec<String>, &'static str> {
     Ok(text_of(bytes)?.lines().map(str::to_owned).collect())
 }
 
-/// The terminal as it is while a password is typed; dropped, it is as before.
+/// Restores the terminal from raw mode when dropped.
 struct Hidden;
 
 impl Drop for Hidden {
     fn drop(&mut self) {
-        // The terminal may be gone; then there is nothing to give back.
+        // The terminal may be gone, in which case there is nothing to restore.
         let _ = terminal::disable_raw_mode();
         out::note("");
     }
@@ -150,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_is_what_was_typed_whatever_mark_an_editor_puts_in_front() {
+    fn byte_order_mark_is_not_part_of_password() {
         let marked = "\u{feff}correct horse\r\n";
         let utf16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for file in [marked.as_bytes(), &utf16] {
@@ -160,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn each_line_is_a_password_with_its_blanks() {
+    fn each_line_is_a_password_including_spaces() {
         let mut two = passwords("old horse \r\n battery staple\n");
         assert_eq!(two.next("the old one").unwrap().reveal(), "old horse ");
         assert_eq!(two.next_new("the new one").unwrap().reveal(), " battery staple");
@@ -170,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_is_typed_with_the_keys_of_a_shell() {
+    fn prompt_supports_shell_editing_keys() {
         let mut typed = String::new();
         let mut press = |code, modifiers| press(&mut typed, KeyEvent::new(code, modifiers));
         for letter in ['x', 'y'] {

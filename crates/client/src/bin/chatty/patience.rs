@@ -1,4 +1,4 @@
-//! What a command says on standard error while it waits for a server.
+//! Progress notices on standard error while a command waits for a server.
 
 use std::future::Future;
 use std::time::Duration;
@@ -9,10 +9,10 @@ use tokio::time::timeout;
 
 use crate::out;
 
-/// Nobody is told of a wait that is shorter.
+/// Shorter waits are not reported.
 const QUIET: Duration = Duration::from_secs(2);
 
-/// Begins a session. From then on it is told, once each time, that no server answers, and why.
+/// Starts a session. Each time that no server answers, this is reported once, with the reason.
 ///
 /// # Errors
 /// See [`Chat::start`].
@@ -20,7 +20,7 @@ pub async fn start(cluster: &Cluster, options: Options) -> Result<(Chat, Events)
     begin(Chat::start(cluster, options)).await
 }
 
-/// The same for a session that no person reads: see [`Chat::start_unattended`].
+/// Like [`start`], for a session that no user reads: see [`Chat::start_unattended`].
 ///
 /// # Errors
 /// See [`Chat::start`].
@@ -31,7 +31,7 @@ pub async fn start_unattended(
     begin(Chat::start_unattended(cluster, options)).await
 }
 
-/// The same for somebody with a link: see [`Chat::start_invited`].
+/// Like [`start`], for a user with a link: see [`Chat::start_invited`].
 ///
 /// # Errors
 /// See [`Chat::start`].
@@ -52,7 +52,7 @@ async fn begin(
     Ok((chat, events))
 }
 
-/// Waits for something, and says what if it takes long.
+/// Awaits a future, and prints `what` if it takes long.
 pub async fn or_say<T>(what: &str, wait: impl Future<Output = T>) -> T {
     tokio::pin!(wait);
     if let Ok(done) = timeout(QUIET, &mut wait).await {
@@ -66,12 +66,12 @@ async fn watch(chat: Chat) {
     loop {
         let mut waits = timeout(QUIET, chat.attached()).await.is_err();
         if waits && chat.troubles().is_empty() {
-            // Somebody answers, and first fetches what this account has seen elsewhere.
+            // A server is answering, but first fetches what this account has seen elsewhere.
             waits = timeout(QUIET, chat.attached()).await.is_err();
         }
         if waits {
             out::note(&format!("no server of the cluster answers yet{}", chat.troubles()));
-            // Its patience ends before that of a session that was attached before.
+            // `attached` times out sooner than a session that was attached before gives up.
             while matches!(chat.attached().await, Err(ConnectError::NoServer(_))) {}
         }
         if chat.state().ended.is_some() {
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_is_waited_for_comes_whether_it_takes_long_or_not() {
+    async fn with_notice_returns_the_result() {
         assert_eq!(or_say("never said", async { 1 }).await, 1);
     }
 }

@@ -1,4 +1,4 @@
-//! `pin`, `unpin` and `pins`: the lines of a room that everybody who joins is shown.
+//! `pin`, `unpin` and `pins`: a room's pinned messages, which are shown to everyone who joins.
 
 use chatty_client::{Chat, safe};
 use chatty_core::client::Failure;
@@ -40,8 +40,8 @@ pub async fn list(run: &Run, room: &str) -> Result<(), Trouble> {
     Ok(())
 }
 
-/// Shows the pinned lines to somebody who joins. A server of an older version has no pins. If anything else fails, he
-/// has still joined.
+/// Shows the pinned messages to a user who has joined. Older servers have no pins. Any other
+/// failure is reported but doesn't fail the join.
 pub async fn tell(chat: &Chat, out: Out, room: &str) -> Result<(), Trouble> {
     match chat.pins(room).await {
         Ok(pins) => pins.iter().try_for_each(|message| out.pinned(message)),

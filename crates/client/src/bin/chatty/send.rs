@@ -19,11 +19,11 @@ use crate::lines;
 use crate::objects::{KeptObject, LeftObject, Receipt, RefusedObject, place};
 use crate::out::{self, Out};
 
-/// How long to wait, after the end of input, for what is unacknowledged.
+/// How long to wait for acknowledgements after the input ends.
 const PATIENCE: Duration = Duration::from_secs(45);
-/// How long to wait for what is only acknowledged as stored to be replicated, too.
+/// How long to wait for messages that are only stored to be replicated.
 const REPLICATION_PATIENCE: Duration = Duration::from_secs(3);
-/// What becomes of a message that has no answer and is in the outbox.
+/// Explains what happens to an unacknowledged message that is in the outbox.
 const SENT_LATER: &str = "; do not repeat the message: the next `send` with this --state sends it";
 
 async fn start(run: &Run) -> Result<(Chat, Events), Trouble> {
@@ -45,7 +45,7 @@ fn words(state: &MessageState) -> String {
     }
 }
 
-/// What earlier runs left in the outbox, and what becomes of it.
+/// The messages that earlier runs left in the outbox, and their progress.
 struct Leftover {
     chat: Chat,
     /// Not acknowledged yet.
@@ -65,7 +65,7 @@ impl Leftover {
         Self { chat: chat.clone(), open, stored: BTreeMap::new(), refused: 0 }
     }
 
-    /// Takes what is told of them; tells whether it was.
+    /// Handles an event if it concerns a restored message, and returns whether it did.
     fn on_event(&mut self, out: Out, event: &Event) -> Result<bool, Trouble> {
         match event {
             Event::State(state) if state.ticket.is_restored() => {
@@ -97,7 +97,7 @@ impl Leftover {
     }
 }
 
-/// `-` as a text is all of standard input.
+/// Sends one message. The text `-` means all of standard input.
 async fn say(run: &Run, to: Target, text: &str, level: Level) -> Result<(), Trouble> {
     let out = run.out;
     let input;
@@ -111,19 +111,19 @@ async fn say(run: &Run, to: Target, text: &str, level: Level) -> Result<(), Trou
     let (chat, mut events) = start(run).await?;
     let mut leftover = Leftover::of(&chat);
     let said = async {
-        // First the question, or the answer is always that the room is there.
+        // Look the room up first, because sending creates it.
         let new_room = crate::names::new_room(&chat, &to);
         let (new_room, said) = tokio::join!(new_room, chat.say(to.clone(), text, level));
         said.map(|state| (state, new_room))
     };
     let said = tokio::time::timeout(PATIENCE, said);
     tokio::pin!(said);
-    // Behind so many others it may not be in the outbox yet.
+    // Behind this many restored messages, it may not be in the outbox yet.
     let mut is_kept = chat.keeps() && chat.left().len() < DRAFTS_MAX;
     let answer = loop {
         tokio::select! {
             said = &mut said => match said {
-                // What is refused by itself is struck out there.
+                // A message that is refused individually is removed from the outbox.
                 Ok(Err(failure)) if chat.state().ended.is_none() => return Err(failure.into()),
                 Ok(said) => break said.map_err(|failure| failure.to_string()),
                 Err(_) => {
@@ -144,7 +144,8 @@ async fn say(run: &Run, to: Target, text: &str, level: Level) -> Result<(), Trou
     let (state, new_room) = match answer {
         Ok(said) => said,
         Err(why) if is_kept => {
-            // Once the session has ended, all of it is written. It ends when nobody waits for its events.
+            // The outbox is fully written once the session has ended, which requires dropping its
+            // event stream.
             drop(events);
             chat.leave_cluster().await;
             return Err(Trouble::Say(format!("{why}{SENT_LATER}")));
@@ -182,10 +183,10 @@ pub async fn dm(run: &Run, nick: &str, text: &str) -> Result<(), Trouble> {
 
 type Submitting = Pin<Box<dyn Future<Output = Result<Ticket, Failure>>>>;
 
-/// The lines under way.
+/// The input lines that are in flight.
 struct Lines {
     leftover: Leftover,
-    /// Whether the file of the outbox could not be written.
+    /// The error, if the outbox could not be written.
     unkept: Option<String>,
     read: u64,
     refused: u64,
@@ -196,7 +197,7 @@ struct Lines {
 }
 
 impl Lines {
-    /// `ticket` is what it was said under, if it was.
+    /// Reports a failed line. `ticket` is set if it was submitted.
     fn fail(
         &mut self,
         out: Out,
@@ -298,7 +299,8 @@ pub async fn stdin(run: &Run, room: &str, level: Level) -> Result<(), Trouble> {
             }
             line = input.recv(), if idle => match line.transpose()? {
                 None => until = Some(Instant::now() + PATIENCE),
-                // A blank line says nothing. It counts, so that receipts name the lines of a file.
+                // A blank line is not sent. It is still counted, so that receipts match the file's
+                // line numbers.
                 Some(Ok(text)) if text.trim().is_empty() => lines.read += 1,
                 Some(line) => {
                     lines.read += 1;
@@ -338,7 +340,7 @@ pub async fn stdin(run: &Run, room: &str, level: Level) -> Result<(), Trouble> {
     lines.unkept.map_or(Ok(()), |_| Err(Trouble::Silent))
 }
 
-/// What is on one disk only when all is said: a little more time.
+/// After everything is sent, waits briefly for messages that are still on only one disk.
 async fn wait_for_replication(
     out: Out,
     lines: &mut Lines,

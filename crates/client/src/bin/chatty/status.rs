@@ -1,4 +1,4 @@
-//! `status`: every configured server, asked by itself.
+//! `status`: queries each configured server separately.
 
 use std::time::Duration;
 
@@ -11,26 +11,26 @@ use crate::Trouble;
 use crate::clock::now_ms;
 use crate::out::{self, Out, Paint};
 
-/// States of a server and of a link, as they are told.
+/// Server and link states as they are reported.
 const READY: &str = "ready";
 const DOWN: &str = "down";
 const UP: &str = "up";
-/// What stands among the rooms for all direct messages.
+/// The entry in the room list that stands for all direct messages.
 pub const DIRECT_MESSAGES: &str = "direct messages";
 
-/// A server has this long to take the client and to answer.
+/// The timeout for a server to accept the connection and answer.
 const PATIENCE: Duration = Duration::from_millis(2500);
 
-/// A certificate with fewer days left stands out…
+/// A certificate that expires in fewer days is highlighted.
 const CERTIFICATE_DAYS: i64 = 30;
-/// … and with fewer than these it is urgent: as in the server's log.
+/// A certificate that expires in fewer days is urgent. The server's log uses the same thresholds.
 const CERTIFICATE_URGENT_DAYS: i64 = 7;
 
-/// Every server in words, in the order of the configuration.
+/// A description of each server, in configuration order.
 pub async fn texts(cluster: &Cluster) -> Vec<String> {
     let mut texts = Vec::new();
     for one in ask_all(cluster) {
-        // A task that failed has nothing to tell.
+        // A failed task has no report.
         if let Ok(object) = one.await {
             texts.push(lines(Paint::None, &object));
         }
@@ -45,12 +45,12 @@ fn ask_all(cluster: &Cluster) -> Vec<JoinHandle<ServerReport>> {
     all.map(|(name, addr)| tokio::spawn(ask(cluster.clone(), name, addr))).collect()
 }
 
-/// What it takes to be content.
+/// What is required for the command to succeed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needed {
-    /// An answer.
+    /// At least one server answers.
     One,
-    /// Every server ready, and linked to all others.
+    /// Every server is ready and connected to all others.
     All,
 }
 
@@ -71,8 +71,8 @@ pub async fn run(cluster: &Cluster, out: Out, needed: Needed) -> Result<(), Trou
     Ok(())
 }
 
-/// What keeps the cluster from being whole, in words. Nobody is linked to a server that is down: that is
-/// said once.
+/// Describes what is unhealthy in the cluster. A server that is down is reported once, not again
+/// for each link to it.
 fn missing(all: &[ServerReport]) -> Vec<String> {
     let unready = all.iter().filter(|server| server.state != READY);
     let mut missing: Vec<_> =
@@ -148,7 +148,7 @@ fn link(LinkReport { server, rtt_ms, behind, .. }: &LinkReport) -> String {
     }
 }
 
-/// How long a certificate is good, in words; the more urgent, the plainer.
+/// Describes when a certificate expires, more prominently the sooner that is.
 fn certificate(paint: Paint, days: i64) -> String {
     let urgent = |left: &str| paint.text("31", &format!("{left}: renew it now"));
     match days {
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_is_told_in_two_lines_however_many_rooms_it_has() {
+    fn server_takes_two_lines_regardless_of_room_count() {
         let one = server("s1", READY, &[("s2", UP), ("s3", UP)]);
         assert_eq!(
             lines(Paint::None, &one),
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_is_whole_when_all_are_ready_and_linked() {
+    fn cluster_is_healthy_when_all_are_ready_and_linked() {
         let two = server("s2", READY, &[("s1", UP), ("s3", UP)]);
         let whole = [server("s1", READY, &[("s2", UP), ("s3", UP)]), two];
         assert_eq!(missing(&whole), [""; 0]);
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ended_certificate_is_told_from_one_that_ends_and_both_from_one_that_is_good() {
+    fn certificate_text_depends_on_days_left() {
         let words = |days| certificate(Paint::None, days);
         assert_eq!(words(-1), "certificate has expired: renew it now");
         assert_eq!(words(0), "certificate expires within a day: renew it now");

@@ -1,4 +1,4 @@
-//! `tail`: what happens in rooms, as it happens.
+//! `tail`: follows rooms live.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,9 +14,9 @@ use crate::args::Answers;
 use crate::commands::{Run, last_messages, misspelt};
 use crate::out::{self, Out};
 
-/// Rooms are opened, and reopened at another server, within this.
+/// The timeout for opening rooms, and for reopening them on another server.
 const PATIENCE: Duration = Duration::from_secs(30);
-/// Direct messages shown are reported as shown after at most this.
+/// The maximum delay before shown direct messages are marked as shown.
 const MARK_EVERY: Duration = Duration::from_millis(500);
 
 /// Direct messages that were shown and not yet reported.
@@ -28,7 +28,7 @@ impl Marks {
         self.0.push((room, key));
     }
 
-    /// Reports them in the background; what fails is sent again at the next attach.
+    /// Reports them in the background. If that fails, they are delivered again on the next attach.
     pub fn report(&mut self, chat: &Chat) {
         if !self.0.is_empty() {
             let (chat, shown) = (chat.clone(), std::mem::take(&mut self.0));
@@ -36,14 +36,14 @@ impl Marks {
         }
     }
 
-    /// Reports them and waits, before a goodbye.
+    /// Reports them and waits. Call this before detaching.
     pub async fn finish(mut self, chat: &Chat) {
-        // They would be shown once more: no reason to fail.
+        // Failure only means that they are shown again.
         let _ = chat.mark(&std::mem::take(&mut self.0)).await;
     }
 }
 
-/// When nothing has come for long enough.
+/// Expires when nothing has arrived for long enough.
 struct Idle {
     limit: Option<Duration>,
     until: Option<Instant>,
@@ -54,31 +54,31 @@ impl Idle {
         Self { limit, until: None }
     }
 
-    /// Something came.
+    /// Restarts the timer because something arrived.
     fn restart(&mut self) {
         self.until = self.limit.map(|limit| Instant::now() + limit);
     }
 
-    /// Without a server silence says nothing; but it is not waited for without end.
+    /// Extends the timer while disconnected, when silence means nothing. The wait is still bounded.
     fn without_server(&mut self) {
         self.until = self.limit.map(|limit| Instant::now() + limit.max(PATIENCE));
     }
 }
 
-/// The signals by which somebody ends it.
+/// The signals that stop the command.
 struct Stop {
     interrupt: Signal,
     terminate: Signal,
 }
 
 impl Stop {
-    /// From here on these signals no longer end the program by themselves.
+    /// Installs the handlers. From then on, these signals no longer terminate the process.
     fn listen() -> std::io::Result<Self> {
         let (interrupt, terminate) = (SignalKind::interrupt(), SignalKind::terminate());
         Ok(Self { interrupt: signal(interrupt)?, terminate: signal(terminate)? })
     }
 
-    /// Waits for one of them. Cancelling loses nothing.
+    /// Waits for either signal. Cancel-safe.
     async fn asked(&mut self) {
         tokio::select! {
             _ = self.interrupt.recv() => {}
@@ -123,15 +123,15 @@ async fn begin(
     let (chat, events) = crate::patience::start_unattended(&run.cluster, options).await?;
     chat.attached().await?;
     let mut open = Vec::new();
-    // A room named twice, in whatever case of letters, is one room.
+    // A room that is named twice, in any case, is opened once.
     let mut named = BTreeSet::new();
     for room in rooms.iter().filter(|room| named.insert(RoomId::public(room))) {
         let opened = chat.watch(room, u32::try_from(last).unwrap_or(u32::MAX)).await?;
-        // It may have several names.
+        // A room may have several names.
         if open.contains(&opened.room.id) {
             continue;
         }
-        // Nobody has spoken there yet, which is nothing to complain of; or the name is misspelt.
+        // Either nobody has posted there yet, which is fine, or the name is misspelled.
         if opened.lines.is_empty()
             && matches!(chat.find_room(room).await, Ok(None))
             && let Some(why) = misspelt(&chat, room).await

@@ -1,4 +1,4 @@
-//! `verify`: whether every server's disk is sound, and whether all show the same.
+//! `verify`: checks that every server's disk is healthy and that all servers have the same data.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,11 +12,11 @@ use crate::out::{self, Out};
 use crate::patience;
 use crate::status::DIRECT_MESSAGES;
 
-/// A server has this long for each piece of news.
+/// The timeout for each answer or progress report.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// Servers that are still talking to each other have this long to come to the same.
+/// How long servers that are still replicating have to converge.
 const AGREE: Duration = Duration::from_secs(10);
-/// Between two looks.
+/// The interval between comparisons.
 const LOOK: Duration = Duration::from_millis(300);
 
 #[derive(Serialize)]
@@ -48,12 +48,12 @@ struct Verdict {
     difference: Option<String>,
     /// Servers that did not answer, and why.
     silent: BTreeMap<String, String>,
-    /// Servers that answered and whose disks are not sound.
+    /// Servers that answered but whose disks are not healthy.
     unsound: Vec<String>,
 }
 
 impl Verdict {
-    /// In words, of so many servers in all; `None` if all is well.
+    /// Describes the problems, given the total number of servers. Returns `None` if there are none.
     fn words(&self, servers: usize) -> Option<String> {
         let listed = |names: Vec<&str>| names.join(", ");
         let mut what = Vec::new();
@@ -74,7 +74,7 @@ impl Verdict {
     }
 }
 
-/// Compares what the servers show, then has each read its disk again.
+/// Compares the servers' data, then makes each reread its disk.
 pub async fn run(cluster: &Cluster, to: Out) -> Result<(), Trouble> {
     let mut verdict = agreement(cluster, to).await?;
     for (name, addr) in targets(cluster) {
@@ -103,7 +103,7 @@ pub async fn run(cluster: &Cluster, to: Out) -> Result<(), Trouble> {
     verdict.words(targets(cluster).len()).map_or(Ok(()), |why| Err(Trouble::Say(why)))
 }
 
-/// What was told of a server that is still reading.
+/// The progress that was reported for a server that is still reading.
 #[derive(Default)]
 struct Told {
     events: u64,
@@ -111,7 +111,7 @@ struct Told {
 }
 
 impl Told {
-    /// The events once for each number, then that their rooms are looked at.
+    /// Reports each new event count once, then that the rooms are being checked.
     fn tell(&mut self, name: &str, events: u64) {
         if events > self.events {
             self.events = events;
@@ -132,8 +132,8 @@ fn targets(cluster: &Cluster) -> Vec<(String, String)> {
     all
 }
 
-/// Whether all servers that answer show the same, at some moment within [`AGREE`] of the first look;
-/// who does not answer that one is not asked again.
+/// Checks whether all reachable servers agree at some point within [`AGREEMENT_TIMEOUT`] of the
+/// first comparison. A server that doesn't answer is not asked again.
 async fn agreement(cluster: &Cluster, to: Out) -> Result<Verdict, Trouble> {
     let mut verdict = Verdict::default();
     let mut until = None;
@@ -171,7 +171,8 @@ fn same(servers: usize, rooms: usize) -> String {
     }
 }
 
-/// How many rooms a server has. All direct messages are compared as one, which is none.
+/// A server's number of rooms. All direct messages are compared as one entry, which doesn't count
+/// as a room.
 fn rooms_of(status: &Status) -> usize {
     status.rooms.iter().filter(|room| room.room != DIRECT_MESSAGES).count()
 }
@@ -199,7 +200,7 @@ fn tell_agreement(verdict: &Verdict, all: &[Status], to: Out) -> Result<(), Trou
     Ok(())
 }
 
-/// What two servers show differently, in words.
+/// Describes the first difference between two servers.
 fn first_difference(all: &[Status]) -> Option<String> {
     let (first, rest) = all.split_first()?;
     let rooms = |status: &Status| -> BTreeMap<String, (u64, u64)> {
@@ -238,13 +239,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_server_and_one_room_are_no_servers_and_rooms() {
+    fn summary_uses_singular_for_one() {
         assert_eq!(same(1, 1), "1 server is consistent in 1 room");
         assert_eq!(same(3, 1), "3 servers agree on 1 room");
         assert_eq!(same(2, 0), "2 servers agree on 0 rooms");
     }
 
-    /// What a server shows: rooms, their messages and digests.
+    /// A server's status with these rooms, message counts and digests.
     fn shows(server: &str, rooms: &[(&str, u64, u64)]) -> Status {
         let room = |(room, messages, digest): &(&str, u64, u64)| RoomDigest {
             room: (*room).to_owned(),
@@ -313,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said_as_it_is() {
+    fn verdict_describes_each_problem() {
         let silent = |names: &[&str]| {
             names.iter().map(|name| ((*name).to_owned(), "no answer in 15 s".to_owned())).collect()
         };

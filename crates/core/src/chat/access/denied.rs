@@ -1,4 +1,4 @@
-//! What somebody is told when he may not do something: no more than he may know of the room.
+//! Messages for denied requests. They reveal no more about a room than the user is allowed to know.
 
 use super::{Deed, Footing};
 use crate::chat::rooms::Refusal;
@@ -7,7 +7,7 @@ use crate::chat::rooms::rules::{Door, Writers};
 use crate::types::id::{RoomId, Slot};
 use crate::wire::session::Why;
 
-/// How somebody was put out.
+/// The details of a kick or ban.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Out {
     pub(crate) by: String,
@@ -23,7 +23,7 @@ pub(crate) enum Left {
 }
 
 impl Left {
-    /// From a number of milliseconds; 0 means for good.
+    /// Converts from milliseconds; 0 means permanent.
     pub(crate) const fn of(ms: u64) -> Self {
         if ms == 0 { Self::ForGood } else { Self::Ms(ms) }
     }
@@ -44,39 +44,40 @@ impl std::fmt::Display for Left {
     }
 }
 
-/// Why somebody may not do something.
+/// The reason that a permission is denied.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Denied {
-    /// He must not learn that there is such a room.
+    /// The user must not learn that the room exists.
     Unknown,
-    /// He sees its name in the list, and no more.
+    /// The user sees only the room's name in the directory.
     Uninvited,
-    /// He may join, and has not.
+    /// The user can join, but has not.
     Unjoined,
-    /// He was put out, of a room with that door.
+    /// The user was removed from a room with this join policy.
     Out(Out, Door),
-    /// His account is new, and somebody from the same address was banned.
+    /// The account is new, and a user at the same address was banned.
     Barred,
-    /// He needs at least this footing.
+    /// The user needs at least this access level.
     Footing(Footing),
-    /// He may read only.
+    /// The user is read-only.
     Quiet,
-    /// Only these may write.
+    /// Only this group can post.
     Writers(Writers),
 }
 
-/// What is said of a room that is not there.
+/// The refusal for a room that does not exist.
 pub(crate) fn unknown(name: &str) -> Refusal {
     let what = format!("there is no room {name:?}; join it or send a message to create it");
     (Why::NoSuchRoom, what)
 }
 
-/// The same where it was asked for by its id.
+/// The refusal for a room ID that does not exist.
 pub(crate) fn nowhere() -> Refusal {
     (Why::NoSuchRoom, "there is no such room".into())
 }
 
-/// The same when this server may lack the room's events. Those that are `away` may know the room.
+/// The refusal for a room whose events this server may lack. The unreachable servers in `away` may
+/// know it.
 pub(crate) fn not_here(name: &str, away: &[Slot]) -> Refusal {
     let away: Vec<&str> = away.iter().map(Slot::as_str).collect();
     let then = if away.is_empty() {
@@ -88,7 +89,7 @@ pub(crate) fn not_here(name: &str, away: &[Slot]) -> Refusal {
 }
 
 impl Denied {
-    /// In words. `name` is what the asker called the room.
+    /// Builds the refusal. `name` is the room name that the requester used.
     pub(crate) fn words(&self, name: &str, deed: Deed) -> Refusal {
         let reason = match self {
             Self::Unknown if matches!(deed, Deed::Join | Deed::Watch | Deed::Say) => format!(
@@ -131,7 +132,7 @@ impl Denied {
         (self.why(deed), reason)
     }
 
-    /// For programs.
+    /// The machine-readable reason.
     fn why(&self, deed: Deed) -> Why {
         match self {
             Self::Out(Out { ban: None, .. }, _) => Why::Kicked,
@@ -145,7 +146,8 @@ impl Denied {
         }
     }
 
-    /// In words, for a room that was asked for by its id. Somebody who was put out does not learn its name here.
+    /// Builds the refusal for a room requested by ID. A removed user does not learn its name from
+    /// it.
     pub(crate) fn words_by_id(&self, rooms: &Rooms, room: RoomId, deed: Deed) -> Refusal {
         match self {
             Self::Unknown => nowhere(),

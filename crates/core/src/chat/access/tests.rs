@@ -1,4 +1,4 @@
-//! Who may do what, by rooms in which somebody stands on each footing.
+//! Tests of the permission table, using rooms with a user at each access level.
 
 use super::*;
 use crate::chat::features::{ban, doors, let_in};
@@ -9,7 +9,7 @@ use crate::wire::session::Why;
 
 const ROOM: RoomId = RoomId::new(7);
 
-/// A room with that door, and somebody on each footing that the table knows.
+/// A room with this join policy, and a user at each access level.
 fn room(door: Door) -> (Rooms, [(AccountId, Footing); 6]) {
     let mut rooms = Rooms::default();
     let people = [
@@ -43,7 +43,7 @@ fn room(door: Door) -> (Rooms, [(AccountId, Footing); 6]) {
     (rooms, people)
 }
 
-/// Something that is kept of the room after all that.
+/// Writes a feature register of the room, after the setup.
 fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serialize) {
     let (key, merge, by) = (Key { seq: 6, ..Key::MIN }, Merge::Last, AccountId::new(6));
     let value = postcard::to_allocvec(value).unwrap();
@@ -51,13 +51,13 @@ fn keep(rooms: &mut Rooms, feature: u16, about: u128, value: &impl serde::Serial
     rooms.write_for_tests(RegisterKey::Feature(feature, ROOM, about), value);
 }
 
-/// Why somebody may not.
+/// The reason that a user is denied a permission.
 fn denied(rooms: &Rooms, who: AccountId, deed: Deed) -> Denied {
     judge(rooms, 9, (who, ROOM), None, deed).unwrap_err()
 }
 
 #[test]
-fn everybody_may_what_the_table_says_for_his_footing() {
+fn permissions_follow_table_for_each_access_level() {
     let deeds =
         [Deed::Find, Deed::Read, Deed::Join, Deed::Watch, Deed::Say, Deed::Kick, Deed::Delete];
     for door in [Door::Open, Door::Invited] {
@@ -65,7 +65,7 @@ fn everybody_may_what_the_table_says_for_his_footing() {
         for ((account, footing), deed) in
             people.iter().flat_map(|who| deeds.map(|deed| (who, deed)))
         {
-            // Nobody needs to be let in where anybody may come.
+            // Admission is meaningless in a public room.
             let is_let_in = *footing == Footing::LetIn && door == Door::Open;
             let footing = if is_let_in { Footing::Outside } else { *footing };
             let may = may(&rooms, 9, *account, ROOM, deed).is_ok();
@@ -75,7 +75,7 @@ fn everybody_may_what_the_table_says_for_his_footing() {
 }
 
 #[test]
-fn a_hidden_room_is_refused_as_one_that_is_not_there() {
+fn hidden_room_is_refused_as_nonexistent() {
     let (rooms, people) = room(Door::Invited);
     let (outside, _) = people[1];
     for deed in [Deed::Find, Deed::Read, Deed::Kick, Deed::Pin, Deed::HandOver] {
@@ -87,7 +87,7 @@ fn a_hidden_room_is_refused_as_one_that_is_not_there() {
 }
 
 #[test]
-fn a_ban_says_how_long_it_lasts_yet() {
+fn ban_reports_remaining_time() {
     let words = [1, 60_001, 7_200_000, 172_800_000, 0].map(|ms| Left::of(ms).to_string());
     let expected = [
         "for 1 more minute",
@@ -100,13 +100,13 @@ fn a_ban_says_how_long_it_lasts_yet() {
 }
 
 #[test]
-fn the_table_says_who_may_do_what() {
+fn documentation_table_lists_permissions() {
     let line = "\n| kick a user | moderators | moderators |\n";
     assert!(tables().contains(line), "{}", tables());
 }
 
 #[test]
-fn a_ban_counts_before_it_is_on_the_disk_and_a_kick_on_its_way_does_not_end_one() {
+fn pending_ban_applies_and_pending_kick_does_not_lift_ban() {
     let (mut rooms, [(out, _), (outside, _), ..]) = room(Door::Open);
     let joins = |rooms: &Rooms, who, ban| {
         let coming = Out { by: "ann".into(), reason: "spam".into(), ban };
@@ -118,7 +118,7 @@ fn a_ban_counts_before_it_is_on_the_disk_and_a_kick_on_its_way_does_not_end_one(
 }
 
 #[test]
-fn whoever_was_banned_from_a_room_that_became_his_may_lift_that_and_do_nothing_else() {
+fn banned_founder_can_only_lift_the_ban() {
     let (mut rooms, people) = room(Door::Open);
     let (founder, _) = people[5];
     keep(&mut rooms, ban::KEPT, founder.bits(), &Some((0_u64, "spam")));
@@ -127,7 +127,7 @@ fn whoever_was_banned_from_a_room_that_became_his_may_lift_that_and_do_nothing_e
 }
 
 #[test]
-fn an_op_who_left_a_room_by_invitation_may_come_again_and_reads_nothing_until_then() {
+fn moderator_who_left_private_room_can_rejoin_but_not_read() {
     let (mut rooms, people) = room(Door::Invited);
     let ((op, _), key) = (people[4], Key { seq: 6, ..Key::MIN });
     let left = Register::Member { key, state: Membership::Left };
@@ -137,7 +137,7 @@ fn an_op_who_left_a_room_by_invitation_may_come_again_and_reads_nothing_until_th
 }
 
 #[test]
-fn whoever_was_put_out_of_an_open_room_joins_it_first_though_he_was_let_in_since() {
+fn kicked_user_must_rejoin_public_room_even_if_admitted() {
     let (mut rooms, [(out, _), ..]) = room(Door::Open);
     keep(&mut rooms, let_in::KEPT, out.bits(), &());
     let deeds = [Deed::Join, Deed::Watch];
@@ -145,7 +145,7 @@ fn whoever_was_put_out_of_an_open_room_joins_it_first_though_he_was_let_in_since
 }
 
 #[test]
-fn whoever_may_not_is_told_what_he_lacks_as_far_as_he_may_know_of_the_room() {
+fn denial_reveals_only_what_user_may_know() {
     let (open, [(out, _), (outside, _), ..]) = room(Door::Open);
     assert_eq!(denied(&open, outside, Deed::Kick), Denied::Footing(Footing::Op));
     let (why, _) = denied(&open, out, Deed::Watch).words("tea", Deed::Watch);
@@ -158,7 +158,7 @@ fn whoever_may_not_is_told_what_he_lacks_as_far_as_he_may_know_of_the_room() {
 }
 
 #[test]
-fn a_list_shows_somebody_all_of_a_room_its_name_or_nothing() {
+fn directory_shows_all_or_name_or_nothing() {
     use Glimpse::{All, Name, Nothing};
     let seen = |door, listing: Listing| {
         let (mut rooms, people) = room(door);

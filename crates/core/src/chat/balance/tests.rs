@@ -1,18 +1,18 @@
-//! The rule alone, between servers whose clients do what they are asked.
+//! Tests of the balancing rule alone, with clients that always move when asked.
 
 use super::*;
 use crate::types::rng::Rng;
 
-/// A server, as the rule sees it.
+/// A server as the balancing rule sees it.
 struct Server {
     balance: Balance,
     clients: u32,
     state: ServerState,
-    /// Clients asked to move, in all.
+    /// The total number of clients asked to move.
     asked: u64,
 }
 
-/// Servers that hear each other, all of them linked.
+/// Fully linked servers.
 struct Servers {
     all: Vec<Server>,
     ms: u64,
@@ -31,7 +31,7 @@ impl Servers {
         Self { all: clients.iter().map(server).collect(), ms: 0 }
     }
 
-    /// The link to a server, the same for all others.
+    /// The link to a server, which is the same for all peers.
     const fn link(n: usize) -> LinkId {
         LinkId(n as u64)
     }
@@ -44,7 +44,7 @@ impl Servers {
         self.all.iter().map(|server| server.asked).sum()
     }
 
-    /// Half a second passes: all are told, look, and clients go where they are asked to.
+    /// Advances half a second: servers exchange loads and decide, and clients move as asked.
     fn turn(&mut self) {
         self.ms += 500;
         let loads: Vec<Load> =
@@ -71,7 +71,7 @@ impl Servers {
 }
 
 #[test]
-fn the_clients_of_two_spread_over_three_and_each_moves_once() {
+fn clients_spread_from_two_servers_to_three_with_one_move_each() {
     let mut servers = Servers::with(&[60, 60, 0]);
     servers.pass(9);
     assert_eq!(servers.counts(), [60, 60, 0], "it may be over in a moment");
@@ -85,7 +85,7 @@ fn the_clients_of_two_spread_over_three_and_each_moves_once() {
 }
 
 #[test]
-fn what_is_nearly_even_is_left_alone() {
+fn nearly_even_load_is_left_alone() {
     for counts in [[28, 28, 4], [120, 100, 80], [0, 0, 0], [8, 0, 0], [1000, 1000, 601]] {
         let mut servers = Servers::with(&counts);
         servers.pass(300);
@@ -97,7 +97,7 @@ fn what_is_nearly_even_is_left_alone() {
 }
 
 #[test]
-fn a_quarter_above_the_mean_is_nearly_even_and_one_more_is_not() {
+fn threshold_is_a_quarter_above_the_mean() {
     let mut servers = Servers::with(&[50, 30]);
     servers.pass(60);
     assert_eq!(servers.counts(), [50, 30]);
@@ -107,7 +107,7 @@ fn a_quarter_above_the_mean_is_nearly_even_and_one_more_is_not() {
 }
 
 #[test]
-fn the_first_are_asked_after_ten_seconds_and_the_next_a_second_later() {
+fn moves_start_after_ten_seconds_and_continue_each_second() {
     let mut balance = Balance::default();
     let load = |clients| Load { clients, state: READY };
     balance.heard(LinkId(2), load(0));
@@ -124,7 +124,7 @@ fn the_first_are_asked_after_ten_seconds_and_the_next_a_second_later() {
 
 #[test]
 #[should_panic(expected = "remembered within a bound")]
-fn more_who_were_asked_than_may_be_remembered_break_a_rule() {
+fn too_many_remembered_accounts_violate_invariant() {
     let mut balance = Balance::default();
     for n in 0..=ASKED_MAX as u128 {
         balance.asked.insert(AccountId::new(n), Time::from_micros(1));
@@ -133,7 +133,7 @@ fn more_who_were_asked_than_may_be_remembered_break_a_rule() {
 }
 
 #[test]
-fn whatever_the_counts_all_are_near_the_mean_in_the_end_and_none_went_far_above_it() {
+fn any_distribution_converges_without_overshoot() {
     let mut rng = Rng::new(7);
     for _ in 0..300 {
         let servers = 2 + rng.below(8) as usize;
@@ -158,7 +158,7 @@ fn whatever_the_counts_all_are_near_the_mean_in_the_end_and_none_went_far_above_
 }
 
 #[test]
-fn nobody_is_moved_unless_all_servers_take_clients_and_are_heard() {
+fn no_moves_unless_all_servers_are_ready_and_linked() {
     use ServerState::{CatchingUp, Fenced, ReadOnly, Stopping};
     for state in [CatchingUp, Fenced, ReadOnly, Stopping] {
         for n in 0..3 {
@@ -187,7 +187,7 @@ fn nobody_is_moved_unless_all_servers_take_clients_and_are_heard() {
 }
 
 #[test]
-fn a_server_that_comes_and_goes_begins_the_time_anew() {
+fn flapping_server_restarts_the_timer() {
     let mut servers = Servers::with(&[60, 60, 0]);
     for _ in 0..50 {
         servers.pass(9);
@@ -203,7 +203,7 @@ fn a_server_that_comes_and_goes_begins_the_time_anew() {
 }
 
 #[test]
-fn an_account_is_asked_once_in_an_hour_and_few_are_remembered() {
+fn account_is_asked_once_an_hour_and_table_is_bounded() {
     let mut balance = Balance::default();
     let at = |seconds: u64| Time::from_micros(seconds * 1_000_000);
     let ann = AccountId::new(1);
@@ -221,7 +221,7 @@ fn an_account_is_asked_once_in_an_hour_and_few_are_remembered() {
 }
 
 #[test]
-fn a_load_is_told_when_it_is_news() {
+fn load_is_sent_only_when_changed() {
     let mut balance = Balance::default();
     let load = |clients| Load { clients, state: READY };
     assert!(balance.tells(LinkId(1), load(0)), "the first, also when nobody is here");

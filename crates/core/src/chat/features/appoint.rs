@@ -1,5 +1,5 @@
-//! What the owner of the cluster gives to others: the cluster itself, the right to invite people to it, and ops to
-//! rooms that have none left.
+//! Roles that the cluster's owner grants: ownership, the right to invite users to the cluster, and
+//! moderator of a room that has none left.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,14 +12,15 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// Gives somebody a rank, in a room or for the cluster.
+/// Gives a user a rank in a room or in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appoint {
-    /// A room, where he becomes op; or [`RoomId::cluster`].
+    /// The room in which the user becomes a moderator, or [`RoomId::cluster`].
     pub room: RoomId,
-    /// Who.
+    /// The user.
     pub account: AccountId,
-    /// For the cluster: [`Rank::Founder`] owns it from now on, [`Rank::Op`] may invite people to it.
+    /// For the cluster, [`Rank::Founder`] transfers ownership and [`Rank::Op`] allows inviting
+    /// users.
     pub rank: Rank,
 }
 
@@ -45,7 +46,7 @@ impl Ask for Appoint {
             return Err((Why::Forbidden, why));
         }
         match (self.room == RoomId::cluster(), self.rank) {
-            // A cluster that has an owner keeps one: he can only hand it over.
+            // A cluster never loses its owner: ownership can only be transferred.
             (true, Rank::Founder) if owner(turn.rooms()) != Some(self.account) => {
                 turn.hand_cluster_over(self.account)?;
             }
@@ -66,8 +67,8 @@ impl Ask for Appoint {
 }
 
 impl Appoint {
-    /// A room with ops looks after itself. The new op is a member already, so nobody gets to read anything by this that
-    /// he could not read before.
+    /// Checks that the room has no active moderators. The appointee must already be a member, so
+    /// this grants no new read access.
     fn check_left_alone(&self, turn: &Turn<'_>) -> Result<(), Refusal> {
         let (rooms, name) = (turn.rooms(), turn.name_of(self.room)?);
         let is_there = |account| suspension(rooms, turn.clock_ms(), account).is_none();

@@ -1,18 +1,18 @@
-//! Being away: told, not kept.
+//! Setting the away status, which is broadcast but not persisted.
 
 use serde::{Deserialize, Serialize};
 
 use super::{Ask, Effect, Feature, Refusal, Text, Turn, cost};
 use crate::wire::session::Why;
 
-/// The most bytes that the reason may have.
+/// The maximum length of the reason, in bytes.
 pub const AWAY_BYTES_MAX: usize = 200;
 
-/// Says that the asker is away, or back. It holds for the account until it says otherwise, or until its last
-/// session is over; whoever comes to another server says it again.
+/// Marks the requester as away or back. The status lasts until it is changed or the account's last
+/// session ends. A client that moves to another server sends it again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Away {
-    /// Why he is away, may be empty; `None`: he is back.
+    /// The reason, which may be empty, or `None` if the user is back.
     pub why: Option<String>,
 }
 
@@ -22,7 +22,7 @@ impl Feature for Away {
 
 impl Ask for Away {
     fn cost(&self) -> u64 {
-        // Every server is told.
+        // It is broadcast to every server.
         cost::WRITE
     }
 

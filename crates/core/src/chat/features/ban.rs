@@ -1,8 +1,9 @@
-//! Banning somebody from a room: he is put out, and may not come back until the ban is over or lifted.
+//! Room bans: the user is removed and cannot rejoin until the ban expires or is lifted.
 //!
-//! A ban is a register, one kept value that all servers merge alike. It is separate from the register of who is in the
-//! room, so it also beats a join at another server at the same time: see `chat/rooms/inside.rs`. Only a join after its
-//! end counts. Everybody in the room is shown a kick that is marked as a ban.
+//! A ban is a register, a stored value that all servers merge identically. It is separate from the
+//! membership register, so it also overrides a concurrent join on another server: see
+//! `chat/rooms/membership.rs`. Only a join after the ban ends counts. The room sees a kick marked
+//! as a ban.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,33 +19,33 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
-/// The number of its changes, each under the account that it is about.
+/// The feature number of its registers, which are keyed by account.
 pub(crate) const KEPT: u16 = BANS;
-/// The most accounts that may ever have been banned from a room: those that may come again are kept, too.
+/// The maximum number of accounts ever banned from a room. Ended bans stay stored.
 pub const BANS_KEPT_MAX: usize = 10_000;
 
-/// Bans somebody from a room, or lifts that.
+/// Bans a user from a room, or lifts the ban.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ban {
     /// The room.
     pub room: RoomId,
-    /// Whom.
+    /// The user.
     pub whom: Whom,
-    /// What becomes of him.
+    /// Whether to ban or unban.
     pub sentence: Sentence,
 }
 
-/// What becomes of somebody.
+/// Whether to ban or unban a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Sentence {
-    /// He is out, and stays out.
+    /// Remove the user and keep them out.
     Banned {
-        /// For how many milliseconds; 0: for good.
+        /// The duration in milliseconds; 0 means permanent.
         for_ms: u64,
-        /// Why; may be empty.
+        /// The reason, which may be empty.
         reason: String,
     },
-    /// He may come again.
+    /// Allow the user to rejoin.
     Lifted,
 }
 
@@ -78,8 +79,9 @@ impl Ask for Ban {
         Ok(())
     }
 
-    /// Puts him out if the asker banned him and he is still in the room: a server may have died between the two writes.
-    /// This reads the ban, not the request, because a different request may also be taken for a repeat.
+    /// Kicks the user if the requester banned them and they are still a member: a server may have
+    /// crashed between the two writes. This reads the stored ban, not the request, because a
+    /// different request can be mistaken for a retry.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if let Ok(account) = self.whom.find(turn) {
             let membership = turn.rooms().membership(self.room, account);
@@ -96,7 +98,7 @@ impl Ask for Ban {
 }
 
 impl Ban {
-    /// His ban, if it holds now.
+    /// The user's ban, if it is in force.
     fn standing(&self, turn: &Turn<'_>, account: AccountId) -> Option<Banned> {
         let ban = Banned::of(turn.rooms(), (self.room, account));
         ban.filter(|ban| !ban.is_over(turn.clock_ms()))
@@ -125,10 +127,12 @@ impl Ban {
         let member = RegisterKey::Member(self.room, account);
         // Both are written, or neither.
         turn.must_reach(member)?;
-        // Somebody who makes a new account after this is kept out for a while, too: see `chat/addresses.rs`.
+        // New accounts from the same address are also excluded for a while: see
+        // `chat/address_bans.rs`.
         let ban = (Some((until_ms, reason)), turn.bar(self.room, account));
         turn.change(KEPT, self.room, account.bits(), Merge::Last, &ban)?;
-        // Whoever was let in and has not come yet is put out, too. Otherwise he could come when the ban is over.
+        // Also kick a user who was admitted but has not joined, or they could join once the ban
+        // expires.
         if turn.is_in(self.room, account) || is_let_in(turn.rooms(), self.room, account) {
             turn.write(member, self.room, kick.as_ban())?;
         }
@@ -142,7 +146,7 @@ impl Ban {
             return turn.change(KEPT, self.room, account.bits(), Merge::Last, &lifted);
         }
         if !turn.is_abreast() {
-            // The asker may have seen the ban at another server.
+            // The requester may have seen the ban on another server.
             let why = "this server is still syncing recent changes; try again";
             return Err((Why::Busy, why.into()));
         }
@@ -151,7 +155,7 @@ impl Ban {
     }
 }
 
-/// Puts him out, unless the ban was lifted or is over by now.
+/// Removes the user, unless the ban has been lifted or has expired.
 pub(super) fn changed(after: &mut After<'_>) {
     let (room, account) = (after.event.room, after.whom());
     let out = out_of(after.rooms(), after.clock_ms(), (account, room));

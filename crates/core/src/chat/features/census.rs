@@ -1,4 +1,4 @@
-//! The people and the rooms of the whole cluster, for its owner: who they are, not what they say.
+//! Lists all users and rooms of the cluster for its owner, without any message content.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,17 +11,17 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Item;
 
-/// The most people, or rooms, told at once. To get more, ask for those behind the last one.
+/// The maximum number of users or rooms per request. To get more, ask for those after the last one.
 pub const TOLD_MAX: usize = 5000;
-/// Bytes of somebody, or of a room, besides its texts.
+/// The size of an entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
 
-/// Asks for people or rooms. Told by [`PeopleOfClusterAre`] in pieces, and then done.
+/// Requests users or rooms. Answered by [`CensusPage`] chunks, then `Done`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PeopleOfCluster {
-    /// Those behind this account; 0: the first.
+    /// The users after this account; 0 starts at the beginning.
     People(AccountId),
-    /// Those behind this room; 0: the first.
+    /// The rooms after this one; 0 starts at the beginning.
     Rooms(RoomId),
 }
 
@@ -29,66 +29,66 @@ impl Feature for PeopleOfCluster {
     const EFFECT: Effect = Effect::Reads;
 }
 
-/// A piece of what was asked for.
+/// One chunk of the list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct PeopleOfClusterAre {
-    /// By account.
+    /// Sorted by account.
     pub people: Vec<Resident>,
-    /// By id.
+    /// Sorted by ID.
     pub rooms: Vec<Place>,
 }
 
 impl Tell for PeopleOfClusterAre {}
 
-/// Somebody with an account.
+/// A user in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Resident {
     /// The account.
     pub account: AccountId,
-    /// The name it goes by.
+    /// The nickname.
     pub nick: String,
-    /// Whether the name is his for good.
+    /// Whether the name is registered.
     pub kind: Kind,
-    /// When he was here.
+    /// When the user was last online.
     pub seen: Seen,
-    /// In how many rooms he is a member.
+    /// The number of rooms joined.
     pub rooms: u32,
-    /// What he may do for the cluster: see [`office`].
+    /// The cluster role: see [`office`].
     pub rank: Rank,
-    /// Why he is suspended, if he is.
+    /// The reason for the suspension, if suspended.
     pub suspended: Option<String>,
 }
 
-/// Whether a name is somebody's for good.
+/// Whether an account is a guest or registered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Kind {
-    /// Nobody has the account but who has its file.
+    /// Only the holder of its identity file can use the account.
     Guest,
     /// It has a name and a password.
     Registered,
 }
 
-/// When somebody was attached.
+/// When a user was last attached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Seen {
-    /// He is.
+    /// Currently attached.
     Now,
-    /// Until then, in unix milliseconds.
+    /// Attached until this time, in Unix milliseconds.
     Until(u64),
     /// Not since this server started, or too long ago.
     Unknown,
 }
 
-/// A room.
+/// A room in the list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Place {
     /// Its id.
     pub room: RoomId,
     /// Its name.
     pub name: String,
-    /// How many members it has…
+    /// The number of members.
     pub members: u32,
-    /// … and how many of these are op or founder. None: the owner can appoint one.
+    /// How many members are moderators or the founder. If none, the owner can appoint one.
     pub ops: u32,
 }
 
@@ -146,7 +146,7 @@ impl Ask for PeopleOfCluster {
         turn.must_own()?;
         let entries = match self {
             Self::People(_) => TOLD_MAX,
-            // All are gone through, and the members of those that are told.
+            // This scans all rooms, and the members of those listed.
             Self::Rooms(_) => turn.rooms().count(),
         };
         if !turn.pay_list(entries) {

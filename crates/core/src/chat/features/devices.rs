@@ -1,5 +1,4 @@
-//! The devices on which somebody uses his account without saying the password, and how one is taken back that was
-//! lost.
+//! Listing the devices that can use an account without its password, and revoking a lost one.
 
 use std::collections::BTreeMap;
 
@@ -15,24 +14,26 @@ use crate::types::hex;
 use crate::types::id::{DeviceId, RoomId};
 use crate::wire::session::{Item, Why};
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = DEVICE;
 
-/// Asks for them. Answered by [`DevicesAre`], by [`PasswordResets`] if there were any, and done.
+/// Requests the device list. Answered by [`DeviceList`], by [`PasswordResets`] if there were any,
+/// then `Done`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Devices {}
 
-/// Takes one back: its sessions end as each server hears of it, and it needs the password from then on.
+/// Revokes a device. Its sessions end as each server receives the change, and it then needs the
+/// password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TakeBack {
-    /// Which.
+    /// The device.
     pub device: DeviceId,
 }
 
 /// The devices of the account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct DevicesAre {
-    /// Those that get in, the latest first.
+    /// The devices with access, newest first.
     pub devices: Vec<Device>,
 }
 
@@ -41,20 +42,20 @@ pub struct DevicesAre {
 pub struct Device {
     /// Its id.
     pub id: DeviceId,
-    /// What its person calls it.
+    /// The name that its user gave it.
     pub name: String,
-    /// Since when it gets in, in unix milliseconds.
+    /// Since when it has had access, in Unix milliseconds.
     pub since_ms: u64,
-    /// Whether it is the one that asks.
+    /// Whether it is the requesting device.
     pub whose: Whose,
 }
 
-/// Whose device it is.
+/// Whether a device is the requesting one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Whose {
-    /// It asks itself.
+    /// The requesting device.
     This,
-    /// It is another one.
+    /// Another device.
     Other,
 }
 
@@ -145,7 +146,7 @@ impl Ask for TakeBack {
     }
 }
 
-/// Whoever is on a device that was taken back is out.
+/// Ends the sessions of a revoked device.
 pub(super) fn changed(after: &mut After<'_>) {
     after.end_old_logins();
 }

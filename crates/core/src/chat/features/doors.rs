@@ -1,5 +1,5 @@
-//! How a room is: open or by invitation, listed or hidden, and who may write in it. What that means for whom stands
-//! in [`crate::chat::access`].
+//! Room settings: public or private, listed or hidden, and who can post. [`crate::chat::access`]
+//! defines their effect.
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -15,42 +15,43 @@ use crate::store::register::RegisterKey;
 use crate::types::event::Merge;
 use crate::types::id::RoomId;
 
-/// The number of all changes of a room itself, each under what it is about.
+/// The feature number of the registers about a room itself, which are keyed by setting.
 pub(crate) const KEPT: u16 = ROOM;
-/// Says how a room is. What is not said stays.
+/// Changes a room's settings. Those that are `None` stay unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetRoom {
     /// The room.
     pub room: RoomId,
-    /// Who may come in.
+    /// Who can join.
     pub door: Option<Door>,
-    /// Who learns that it is there.
+    /// Who can discover the room.
     pub listing: Option<Listing>,
-    /// Who may write.
+    /// Who can post.
     pub writers: Option<Writers>,
 }
 
-/// How a room is; told to whoever watches it, at first and on each change, and to whoever is let in.
+/// A room's settings. Sent to its subscribers initially and on each change, and to a user who is
+/// admitted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomIs {
     /// The room.
     pub room: RoomId,
     /// Its name.
     pub name: String,
-    /// How it is.
+    /// Its settings.
     pub rules: Rules,
-    /// How the person who is told stands with it.
+    /// The recipient's relationship to it.
     pub to_you: ToYou,
 }
 
-/// How somebody stands with a room that he is told about.
+/// The relationship of an update's recipient to the room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ToYou {
-    /// He has it open.
+    /// They have it open.
     Open,
-    /// He was let in just now, and may join it.
+    /// They were just admitted and can join.
     Joinable {
-        /// The name of who let him in.
+        /// The name of the user who admitted them.
         by: String,
     },
 }
@@ -76,7 +77,7 @@ impl Ask for SetRoom {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.may(self.room, Deed::SetRoom)?;
-        // All of it is written, or nothing.
+        // Write all settings or none.
         for about in [DOOR, LISTING, WRITERS] {
             turn.must_reach(RegisterKey::Feature(KEPT, self.room, about))?;
         }
@@ -87,7 +88,8 @@ impl Ask for SetRoom {
         Ok(())
     }
 
-    /// Writes what is missing, since a server may have died half-way. What somebody has set in the meantime stays.
+    /// Completes the writes of a server that crashed half-way. Values set by others in the meantime
+    /// are preserved.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         let is_missing = |about| !turn.has_written(&RegisterKey::Feature(KEPT, self.room, about));
         let rest = Self {
@@ -104,7 +106,7 @@ impl Ask for SetRoom {
     }
 }
 
-/// Writes one of them, unless it has that value already.
+/// Writes one setting, unless it already has that value.
 fn set<T: Serialize + DeserializeOwned + PartialEq>(
     turn: &mut Turn<'_>,
     room: RoomId,
@@ -119,7 +121,7 @@ fn set<T: Serialize + DeserializeOwned + PartialEq>(
     turn.change(KEPT, room, about, Merge::Last, &to)
 }
 
-/// Closes the room for those who have it open and may no longer be there.
+/// Closes the room for subscribers who have lost access.
 pub(super) fn changed(after: &mut After<'_>) {
     names::changed(after);
     let room = after.event.room;
@@ -130,7 +132,7 @@ pub(super) fn changed(after: &mut After<'_>) {
     after.changed_for_watchers();
 }
 
-/// Closes a room that was made just now.
+/// Makes a newly created room private.
 pub(super) fn close(turn: &mut Turn<'_>, room: RoomId) -> Result<(), Refusal> {
     set(turn, room, DOOR, Some(Door::Invited))
 }
@@ -140,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whoever_says_several_things_of_a_room_at_once_pays_for_each() {
+    fn each_changed_setting_is_charged() {
         let (room, door) = (RoomId::new(1), Some(Door::Open));
         let nothing = SetRoom { room, door: None, listing: None, writers: None };
         let (listing, writers) = (Some(Listing::Listed), Some(Writers::All));

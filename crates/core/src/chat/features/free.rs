@@ -1,8 +1,8 @@
-//! Freeing the name of a guest who does not come back.
+//! Releasing the name of a guest who does not return.
 //!
-//! This happens by itself thirty days after a guest's last visit (`sessions/guests.rs`). But servers did not always
-//! note visits, so for older guests nobody knows the last one. They keep their names until the owner of the cluster
-//! frees them.
+//! This happens automatically thirty days after a guest's last visit
+//! (`sessions/auth/guest_expiry.rs`). Earlier releases did not record visits, so older guests keep
+//! their names until the cluster's owner releases them.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,11 +12,11 @@ use crate::store::register::RegisterKey;
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
-/// Frees the name of a guest who is not here. He keeps his account, and has the name again when he comes back, if
-/// nobody took it.
+/// Releases the name of an offline guest. They keep their account, and regain the name on return if
+/// it is still free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FreeName {
-    /// Whose.
+    /// The guest.
     pub account: AccountId,
 }
 
@@ -50,12 +50,13 @@ impl Ask for FreeName {
             ));
         }
         if !turn.hears_most() {
-            // He may be at one of the others.
+            // The guest may be attached to an unreachable server.
             let why = "this server can't reach enough other servers to tell who is online";
             return Err((Why::NotReady, why.into()));
         }
         if !rooms.is_freed(self.account) || !turn.is_abreast() {
-            // It stands among what is his own, as if he had given the name up, and counts against his claim to it.
+            // Stored in the guest's own room, as if they had given up the name. It overrides their
+            // claim to it.
             let claim = RegisterKey::Nick(self.account);
             turn.keep_for(self.account, (ACCOUNT, USED), &Used::Freed, claim)?;
         }

@@ -1,14 +1,15 @@
-//! A private group in one step: a room by invitation, with these people in it.
+//! Creates a private group in one step: a private room with the given members.
 //!
-//! Its id does not follow from its name, as that of other rooms does. Otherwise two groups of the same name, made at
-//! the same moment or on two sides of a cut, would be one room, and each could read the other's messages. So could
-//! anybody who joins a room of that name on a server that has not heard of the group.
+//! Unlike other rooms, its ID is not derived from its name. Otherwise two groups of the same name,
+//! created concurrently or on two sides of a partition, would merge and expose each other's
+//! messages. So would a join by that name on a server that does not know the group yet.
 //!
-//! For the same reason the asker gets it only once the linked servers have heard of it. If he moved to another server
-//! before that and wrote to its name, he would make an open room there.
+//! For the same reason the response waits until the linked servers have received the group. If the
+//! requester moved to another server earlier and posted to its name, they would create a public
+//! room there.
 //!
-//! Nobody is put into a group by somebody he ignores. The refusal does not give this reason, but it has to name him, or
-//! nobody would know whom to leave out.
+//! Nobody is added to a group by a user they ignore. The refusal does not give this reason, but
+//! must name the user so that the requester knows whom to leave out.
 
 use std::collections::BTreeSet;
 
@@ -26,20 +27,21 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::name::check_direction;
 use crate::wire::session::{ROOM_CHARS_MAX, Why};
 
-/// The most people of a new group besides the person who makes it. Others are let in afterwards.
+/// The maximum number of initial members besides the creator. More can be admitted later.
 pub const GROUP_MAX: usize = 30;
-/// The most names that are tried for a group that was given none.
+/// The maximum number of generated names tried for an unnamed group.
 const NAMES_MAX: usize = 100;
-/// Characters left free behind such a name, for the mark that tells rooms of the same name apart.
+/// Characters reserved after a generated name for the suffix that disambiguates rooms.
 const MARK_CHARS: usize = 7;
 
-/// Makes a group, and opens it for the asker, which is the answer. All of them are members at once. If he already made
-/// one of that name with the same people, he gets that one.
+/// Creates a group and responds by opening it for the requester. All users become members
+/// immediately. If the requester already created one with the same name and members, that one is
+/// opened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Group {
-    /// Its name; `None`: the names of its people.
+    /// Its name, or `None` to derive one from its members' names.
     pub name: Option<String>,
-    /// Who is in it besides the asker. A group with a name may start with nobody else.
+    /// The members besides the requester. A named group may start with none.
     pub people: Vec<Whom>,
 }
 
@@ -49,7 +51,7 @@ impl Feature for Group {
 
 impl Ask for Group {
     fn cost(&self) -> u64 {
-        // The room, its door, the asker, and the others.
+        // One write each for the room, its join policy, the requester and the other members.
         let people = u64::try_from(self.people.len()).unwrap_or(u64::MAX);
         cost::WRITE.saturating_mul(people.saturating_add(3))
     }
@@ -86,7 +88,7 @@ impl Ask for Group {
         }
         people.insert(0, me);
         if let Some(name) = begun {
-            // The server that made it died before others had heard all of it.
+            // The creating server crashed before all writes were replicated.
             make(turn, (own, &name), &people)?;
             turn.once_more_when_settled();
             return Ok(());
@@ -100,7 +102,7 @@ impl Ask for Group {
             return Ok(());
         }
         if !turn.is_free(room) {
-            // He may not know of that room, so this is all he is told.
+            // The requester may not be allowed to know of that room, so reveal nothing more.
             return Err((Why::NameTaken, format!("{name} can't be created; choose another name")));
         }
         if let Some(account) = people.iter().find(|account| ignores(turn.rooms(), **account, me)) {
@@ -121,7 +123,7 @@ impl Ask for Group {
 }
 
 impl Group {
-    /// The first name made of its people that nobody uses, or that is this group's already.
+    /// The first name derived from the members that is unused or already belongs to this group.
     fn free_name(
         &self,
         turn: &mut Turn<'_>,
@@ -143,8 +145,8 @@ impl Group {
     }
 }
 
-/// A name for the `nth` group of these people. A room's name reads in one direction, so names that are written in the
-/// other direction than those before them are left out.
+/// A name for the `nth` group of these users. A room name has one text direction, so nicknames in
+/// the opposite direction to earlier ones are omitted.
 fn name_of(nicks: &[String], nth: usize) -> String {
     let end = if nth == 1 { String::new() } else { format!("-{nth}") };
     let most = ROOM_CHARS_MAX - MARK_CHARS - end.len();
@@ -160,7 +162,7 @@ fn name_of(nicks: &[String], nth: usize) -> String {
     format!("{name}{end}")
 }
 
-/// Whether the asker made a group of that name with exactly these people.
+/// Whether the requester created a group of that name with exactly these members.
 fn is_there(turn: &Turn<'_>, room: RoomId, people: &[AccountId]) -> bool {
     let rooms = turn.rooms();
     let wanted: BTreeSet<AccountId> = people.iter().copied().collect();
@@ -176,10 +178,10 @@ fn make(
 ) -> Result<(), Refusal> {
     turn.may_change()?;
     turn.found(room, name)?;
-    // Its id closes it already, but older servers do not know that.
+    // Its ID already makes it private, but older servers do not know that.
     doors::close(turn, room)?;
-    // The asker is first in the list, and is added last. Servers hear of this in the same order, so where he is a
-    // member the group is complete.
+    // The requester is first in the list and is added last. Writes replicate in order, so wherever
+    // the requester is a member the group is complete.
     for account in people.iter().rev() {
         if turn.rooms().membership(room, *account).is_none() {
             turn.take_in(room, *account)?;
@@ -193,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_is_called_by_its_people_as_far_as_a_name_goes() {
+    fn group_name_joins_nicknames_up_to_length_limit() {
         let nicks = ["ann", "bob", "cid"].map(String::from);
         assert_eq!(name_of(&nicks, 1), "ann-bob-cid");
         assert_eq!(name_of(&nicks, 12), "ann-bob-cid-12");
@@ -202,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_of_people_who_are_written_in_two_directions_has_a_name_that_reads_in_one() {
+    fn group_name_has_one_text_direction() {
         let of = |nicks: &[&str]| {
             let nicks: Vec<String> = nicks.iter().copied().map(String::from).collect();
             [1, 2].map(|nth| name_of(&nicks, nth))

@@ -1,4 +1,4 @@
-//! Handing a room over: it gets another founder, and the one before him stays an op.
+//! Transfers a room to a new founder. The previous founder remains a moderator.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,12 +17,12 @@ use crate::wire::session::Why;
 pub struct HandOver {
     /// The room.
     pub room: RoomId,
-    /// Whom.
+    /// The new founder.
     pub to: Whom,
 }
 
 impl HandOver {
-    /// The register that says whose the room is.
+    /// The register that holds the room's founder.
     const fn founder(&self) -> RegisterKey {
         RegisterKey::Feature(doors::KEPT, self.room, doors::FOUNDER)
     }
@@ -44,7 +44,7 @@ impl Ask for HandOver {
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.may(self.room, Deed::HandOver)?;
         let account = self.to.find(turn)?;
-        // The owner of the cluster may take it himself.
+        // The cluster's owner can transfer a room to themselves.
         if turn.rooms().founder(self.room) != Some(account) || !turn.is_abreast() {
             if !turn.rooms().is_member(self.room, account) {
                 let (nick, name) = (turn.nick_of(account), turn.name_of(self.room)?);
@@ -55,8 +55,8 @@ impl Ask for HandOver {
             turn.may_change()?;
             turn.must_reach(RegisterKey::Role(self.room, account))?;
             turn.must_reach(self.founder())?;
-            // For everybody to see, and so that he stays an op when he hands the room on. It comes first: a server may
-            // die in between.
+            // The role makes the transfer visible, and keeps the user a moderator after a later
+            // transfer. It is written first, because the server may crash in between.
             set_rank(turn, self.room, account, Rank::Founder)?;
             turn.change(doors::KEPT, self.room, doors::FOUNDER, Merge::Last, &account)?;
         }
@@ -64,7 +64,7 @@ impl Ask for HandOver {
         Ok(())
     }
 
-    /// A server may have died after a part of it.
+    /// Completes the writes of a server that crashed half-way.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if turn.has_written(&self.founder()) {
             turn.done();

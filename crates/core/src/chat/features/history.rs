@@ -1,4 +1,4 @@
-//! What was said: a page of a room, or of the direct messages with somebody.
+//! Message history: a page of a room or of a direct conversation.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +10,13 @@ use crate::wire::session::{PAGE_LINES_MAX, Target};
 /// Asks for a page. Answered by [`Page`](crate::wire::session::Page).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct History {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
-    /// Of a room, or of the direct messages with somebody.
+    /// The room or direct conversation.
     pub of: Target,
-    /// Lines below this key; `None`: the newest.
+    /// Return entries before this key, or the newest if `None`.
     pub before: Option<Key>,
-    /// How many lines, up to [`PAGE_LINES_MAX`].
+    /// The number of entries, up to [`PAGE_LINES_MAX`].
     pub limit: u32,
 }
 

@@ -1,11 +1,13 @@
-//! Invitations: a link that lets people into the cluster, or into a room, for a time and for a number of them.
+//! Invitations: links that admit a limited number of users to the cluster or a room for a limited
+//! time.
 //!
-//! Disks hold only a keyed hash of its secret. Uses are counted by the servers that see them, so during a cut each side
-//! may let in as many people as the invitation is for.
+//! Disks hold only a keyed hash of the secret. Each server counts the uses that it sees, so during
+//! a partition each side may admit up to the full limit.
 //!
-//! Somebody who is put out of a room may have a link into it for several people. So a link older than that does not
-//! bring him back; and if he was banned, it brings in no new account from his address. A link also stops working once
-//! its maker may no longer invite people there, so nobody who is put out leaves a door open behind him.
+//! A kicked user may still hold a multi-use link to the room. A link older than the kick therefore
+//! does not readmit them, and after a ban it admits no new account from their address. A link also
+//! stops working once its creator loses the permission to invite, so a removed user leaves no way
+//! in behind.
 //!
 //! - `validity.rs`: when an invitation is revoked or has ended
 //! - `list.rs`, `revoke.rs`: who can list and revoke which
@@ -40,54 +42,55 @@ pub use revoke::RevokeInvitations;
 use validity::Stored;
 pub(crate) use validity::Validator;
 
-/// The number of its uses.
+/// The feature number of the registers that record uses.
 pub(crate) const USES: u16 = USED;
 
-/// The most people that one invitation may be for.
+/// The maximum number of users per invitation.
 pub const PEOPLE_MAX: u32 = 10_000;
-/// The longest time that an invitation may be good: a year by the asker's clock, which may be a day ahead.
+/// The maximum validity: a year by the requester's clock, which may be a day ahead.
 pub const GOOD_MS_MAX: u64 = 367 * 86_400_000;
-/// The most invitations of one account that may be good at the same time.
+/// The maximum number of active invitations per account.
 const EACH_MAX: usize = 1000;
-/// The same, including those that are over: they are kept, too.
+/// The maximum number of invitations per account, including expired ones, which stay stored.
 const EACH_KEPT_MAX: usize = 10_000;
-/// When this many invitations were ever made, ops make no more for their rooms. The cluster's owner still can.
+/// Once this many invitations exist, moderators cannot create more for their rooms. The cluster's
+/// owner still can.
 const OF_ROOMS_MAX: usize = 100_000;
-/// Bytes of a secret before it is written in letters.
+/// The length of a secret in bytes, before text encoding.
 const SECRET_BYTES: usize = 16;
-/// What stands for the secret on disks.
+/// The context string for the keyed hash that is stored in place of the secret.
 const SECRETS: &str = "chatty 1 invitations";
 
-/// Makes an invitation. Told by [`InvitationIs`], and then done.
+/// Creates an invitation. Answered by [`InvitationSecret`], then `Done`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invite {
-    /// Into this room; `None`: into the cluster alone.
+    /// The room, or `None` for the cluster only.
     pub room: Option<RoomId>,
-    /// Until this time, in unix milliseconds.
+    /// The expiry, in Unix milliseconds.
     pub until_ms: u64,
     /// For how many people, up to [`PEOPLE_MAX`].
     pub people: u32,
 }
 
-/// Uses an invitation. The answer is its room, which is open then, or `Done` if it is only into the cluster. Where
-/// guests are not let in, somebody without an account sends it before the attach: see [`UseInvitation::at_the_door`].
-/// There a link that makes an owner also lets people in, until somebody has opened it.
+/// Redeems an invitation. The response opens its room, or is `Done` for a cluster invitation. Where
+/// guests are not allowed, a user without an account sends it before the attach: see
+/// [`UseInvitation::before_attach`]. An owner's link also admits users there until it is redeemed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UseInvitation {
     /// The link's secret.
     pub secret: Secret,
 }
 
-/// An invitation was made.
+/// A newly created invitation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct InvitationIs {
     /// Its secret.
     pub secret: Secret,
-    /// The links with it: for programs, and for each page.
+    /// The links that contain it: for native clients, and for each web app.
     pub links: Vec<Secret>,
 }
 
-/// The same fact as [`InvitationIs`], with the fields that servers append from version 4 on.
+/// The same update as [`InvitationSecret`], with the fields that servers append from version 4 on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CreatedInvitation {
@@ -124,14 +127,14 @@ impl Feature for UseInvitation {
 impl Tell for InvitationIs {}
 
 impl UseInvitation {
-    /// The request as it goes before the attach. It is not answered there.
+    /// The request as sent before the attach, where it gets no response.
     pub fn at_the_door(&self, request: RequestId) -> Request {
         let what = crate::types::written(self);
         Request::Feature(Asked { request, mid: Mid::default(), number: Self::NUMBER, what })
     }
 }
 
-/// An invitation, as it is kept.
+/// An invitation as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Invitation {
     room: Option<RoomId>,
@@ -140,23 +143,23 @@ pub(crate) struct Invitation {
     lets_in: LetsIn,
 }
 
-/// Whom an invitation lets in.
+/// Whom an invitation admits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum LetsIn {
-    /// Also people without an account, by doors that are closed to guests.
+    /// Also users without an account, on listeners that refuse guests.
     Anybody,
-    /// People who are in the cluster already.
+    /// Existing accounts only.
     Accounts,
 }
 
 impl Invitation {
-    /// Finds an invitation by its number. If it is not here, the servers that are `away` may know it.
+    /// Finds an invitation by ID. If it is missing, the unreachable servers in `away` may know it.
     pub(crate) fn find(rooms: &Rooms, id: u128, away: &[Slot]) -> Result<Self, Refusal> {
         let kept = rooms.feature(INVITATION, RoomId::cluster(), id);
         kept.and_then(|(value, _)| postcard::from_bytes(value).ok()).ok_or_else(|| unknown(away))
     }
 
-    /// Whether one more person may use it, after this many.
+    /// Checks that another user can redeem it after `uses` uses.
     pub(crate) fn check(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         let is_full = usize::try_from(self.people).is_ok_and(|people| uses >= people);
         let why = if self.until_ms <= now_ms {
@@ -169,7 +172,7 @@ impl Invitation {
         Err((Why::BadLink, why.into()))
     }
 
-    /// The same for somebody who has no account yet.
+    /// Like `check`, for a user who has no account yet.
     pub(crate) fn check_newcomer(&self, now_ms: u64, uses: usize) -> Result<(), Refusal> {
         if self.lets_in == LetsIn::Accounts {
             let why = "this invitation is for existing accounts only; ask the cluster's owner \
@@ -190,18 +193,19 @@ fn unknown(away: &[Slot]) -> Refusal {
     (Why::BadLink, format!("this server has no record of that invitation{then}"))
 }
 
-/// The number under which the invitation with that secret is kept.
+/// The ID under which the invitation with this secret is stored.
 pub(crate) fn id(secret: &Secret, key: &TokenKey) -> Result<u128, Refusal> {
     let bytes = secret.bytes().filter(|bytes| bytes.len() == SECRET_BYTES);
     bytes.map(|bytes| key.sign(SECRETS, &bytes)).ok_or_else(|| unknown(&[]))
 }
 
-/// The key under which somebody's use of an invitation is kept. The value is empty, since the writer is who used it.
+/// The register key for a user's use of an invitation. The value is empty, because the writer
+/// identifies the user.
 pub(crate) const fn use_of(invitation: u128, account: AccountId) -> u128 {
     invitation ^ account.bits()
 }
 
-/// Which invitation it was.
+/// The inverse of `use_key`.
 pub(crate) const fn used_by(about: u128, account: AccountId) -> u128 {
     about ^ account.bits()
 }
@@ -222,8 +226,8 @@ impl Invite {
         Err((Why::Invalid, why))
     }
 
-    /// Whom it lets in. Only the owner of the cluster, and people he has allowed to, can invite people without an
-    /// account. Only the ops of a room can invite people into it.
+    /// Determines the audience. Only the cluster's owner and their inviters can invite users
+    /// without an account. Only a room's moderators can invite to it.
     fn lets_in(&self, turn: &Turn<'_>) -> Result<LetsIn, Refusal> {
         let invites_all = office(turn.rooms(), turn.account()) >= Rank::Op;
         match self.room {
@@ -239,7 +243,7 @@ impl Invite {
     }
 }
 
-/// Whether there is room for one more.
+/// Checks that the limits allow another invitation.
 fn check_kept(turn: &Turn<'_>, lets_in: LetsIn) -> Result<(), Refusal> {
     let (mut all, mut own, mut good) = (0, 0, 0);
     for stored in Stored::all(turn.rooms()) {
@@ -308,17 +312,18 @@ fn answer_with_links(turn: &mut Turn<'_>, stored: Option<Stored>) {
     turn.done();
 }
 
-/// Whether somebody was never let into the room: the link with which he came into the cluster still does that, once.
+/// Whether a user was never admitted to the room. If so, the link with which they joined the
+/// cluster still admits them once.
 fn was_never_there(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     rooms.membership(room, account).is_none() && !was_let_in(rooms, room, account)
 }
 
-/// When an invitation was made.
+/// When an invitation was created.
 fn made(rooms: &Rooms, id: u128) -> Option<Key> {
     rooms.winner(&RegisterKey::Feature(INVITATION, RoomId::cluster(), id))
 }
 
-/// Whether somebody was put out of a room after that invitation was made.
+/// Whether a user was kicked from a room after the invitation was created.
 fn was_put_out_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) -> bool {
     match rooms.membership(room, account) {
         Some((out, Membership::Kicked { .. })) => made(rooms, id) < Some(out),
@@ -326,7 +331,7 @@ fn was_put_out_since(rooms: &Rooms, id: u128, room: RoomId, account: AccountId) 
     }
 }
 
-/// Whether the asker may come into a room by that invitation.
+/// Checks that no ban prevents the requester from using this invitation to the room.
 fn check_not_banned(turn: &Turn<'_>, id: u128, room: RoomId) -> Result<(), Refusal> {
     let made_ms = made(turn.rooms(), id).map_or(0, |made| made.hlc.ms());
     let (why, reason) = if turn.is_banned(room, turn.account()) {
@@ -381,11 +386,11 @@ impl Ask for UseInvitation {
             if is_for_him && !was_put_out_since(rooms, id, room, account) {
                 let_in(turn, room, account)?;
             } else {
-                // Somebody who was put out does not learn the room's new name.
+                // A kicked user does not learn the room's new name.
                 turn.may(room, Deed::Join)?;
             }
         }
-        // This is written last, since a server may die in between.
+        // Written last, because the server may crash in between.
         if is_first {
             turn.change(USED, RoomId::cluster(), use_of(id, account), Merge::First, &())?;
             turn.note_use(id);
@@ -398,13 +403,13 @@ impl Ask for UseInvitation {
         Ok(())
     }
 
-    /// A server may have died after a part of it.
+    /// Completes the writes of a server that crashed half-way.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         self.carry_out(turn)
     }
 }
 
-/// Counts the use at every server, for those who come later.
+/// Counts the use on every server, for later checks.
 pub(super) fn used(after: &mut After<'_>) {
     if !bug!(UsesCountedApart) {
         after.note_use(used_by(after.change.about, after.event.actor));
@@ -416,12 +421,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invitation_is_for_a_year_and_ten_thousand_people_at_most() {
+    fn invitation_is_limited_to_a_year_and_ten_thousand_users() {
         let now_ms = 1000;
         let is_good = |good_ms: u64, people| {
             Invite { room: None, until_ms: now_ms + good_ms, people }.check(now_ms).is_ok()
         };
-        // 366 days, and the one by which his clock may be ahead.
+        // 366 days, plus one by which the client's clock may be ahead.
         let most_ms = 31_708_800_000;
         let times = [0, 1, most_ms, most_ms + 1].map(|good_ms| is_good(good_ms, 1));
         assert_eq!(times, [false, true, true, false]);
@@ -430,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_wants_an_end_that_has_passed_is_told_that_his_clock_may_be_behind() {
+    fn past_expiry_is_refused_with_clock_hint() {
         let over = Invite { room: None, until_ms: 1000, people: 1 };
         let why = "by the servers' clock this invitation has already expired; check your \
                    computer's clock, or choose a later expiry";
@@ -438,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn a_use_counts_for_the_invitation_that_was_used() {
+    fn use_key_round_trips() {
         let ann = AccountId::new(3);
         assert_eq!(used_by(use_of(6, ann), ann), 6);
     }

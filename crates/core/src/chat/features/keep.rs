@@ -1,4 +1,4 @@
-//! How long a room's messages are kept. What is older is erased in [`crate::chat::retention`].
+//! Sets a room's retention policy. [`crate::chat::retention`] erases older messages.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,10 +9,10 @@ use crate::types::event::{self, Body, KEEP_MESSAGES_MAX, Retention};
 use crate::types::id::RequestId;
 use crate::wire::session::Why;
 
-/// Says how long a room's messages are kept.
+/// Sets how long a room's messages are retained.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Keep {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
     /// The room's name.
     pub room: String,

@@ -1,5 +1,5 @@
-//! Putting somebody out of a room. He may come again by joining; where that takes an invitation, once he is let in
-//! again. Whoever writes in a room without ever being in it is put out as well.
+//! Kicks a user from a room. They can rejoin, but a private room must admit them again first. A
+//! user who posts in a room without being a member can also be kicked.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,16 +11,16 @@ use crate::types::event::{self, Body};
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::wire::session::{ClosedWhy, TOPIC_BYTES_MAX, Why};
 
-/// Puts somebody out of a room.
+/// Kicks a user from a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Kick {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
     /// The room's name.
     pub room: String,
-    /// Whom.
+    /// The user's nickname.
     pub nick: String,
-    /// Why; may be empty.
+    /// The reason, which may be empty.
     pub reason: String,
 }
 
@@ -38,7 +38,8 @@ impl Ask for Kick {
         let room = turn.may_in(&self.room, Deed::Kick)?;
         let account = turn.person(&self.nick)?;
         check_kickable(turn, room, account)?;
-        // It may be asked again of the next server. But whoever was let in since could come.
+        // This may be a retry after a failover. A user who was admitted since must still be kicked,
+        // or they could join.
         let membership = turn.rooms().membership(room, account);
         let is_out = matches!(membership, Some((_, Membership::Kicked { .. })))
             && !is_let_in(turn.rooms(), room, account);
@@ -46,7 +47,8 @@ impl Ask for Kick {
             turn.done();
             return Ok(());
         }
-        // Whoever is put out is told by whom, and why. Somebody who never was in a closed room must not learn of it.
+        // A kicked user is told by whom and why, but a user who was never in a private room must
+        // not learn of it.
         let finds = judge(turn.rooms(), turn.clock_ms(), (account, room), None, Deed::Find);
         if membership.is_none() && finds.is_err() && turn.is_abreast() {
             let (nick, name) = (turn.nick_of(account), turn.name_of(room)?);
@@ -60,13 +62,13 @@ impl Ask for Kick {
     }
 }
 
-/// What everybody in the room is shown.
+/// Builds the event that the room sees.
 pub(super) fn kick(turn: &Turn<'_>, account: AccountId, reason: &str) -> event::Kick {
     let (nick, account_nick) = (turn.nick(), turn.nick_of(account));
     event::Kick { nick, account, account_nick, reason: reason.to_string() }
 }
 
-/// He is out, unless he has joined again since.
+/// Removes the user, unless they have rejoined since.
 pub(super) fn changed(after: &mut After<'_, event::Kick>) {
     let event::Kick { nick, account, reason, .. } = after.change.clone();
     after.put_out(account, &ClosedWhy::Kicked { by: nick, reason });
@@ -74,7 +76,7 @@ pub(super) fn changed(after: &mut After<'_, event::Kick>) {
     after.changed_for_watchers();
 }
 
-/// A room is never without its founder by somebody else's doing, and who wants to go leaves.
+/// Nobody can kick a room's founder, and users cannot kick themselves.
 pub(super) fn check_kickable(
     turn: &Turn<'_>,
     room: RoomId,

@@ -1,5 +1,5 @@
-//! Letting somebody into a room that is not open: he may join it then, once. Whoever leaves it or is put out needs to
-//! be let in again.
+//! Admits a user to a private room, which allows one join. After leaving or being kicked, they must
+//! be admitted again.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,17 +14,17 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::Why;
 
-/// The number of its changes, each under the account that it is about.
+/// The feature number of its registers, which are keyed by account.
 pub(crate) const KEPT: u16 = INVITED;
-/// The most accounts that may ever have been let into a room.
+/// The maximum number of accounts ever admitted to a room.
 pub const INVITED_KEPT_MAX: usize = 100_000;
 
-/// Lets somebody in. He is told, if he is there and does not ignore the asker.
+/// Admits a user. They are notified if they are online and do not ignore the requester.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LetIn {
     /// The room.
     pub room: RoomId,
-    /// Whom.
+    /// The user.
     pub whom: Whom,
 }
 
@@ -59,7 +59,7 @@ impl Ask for LetIn {
     }
 }
 
-/// Lets somebody in by the word of an op, or by a link that one made. Once is enough.
+/// Admits a user on behalf of a moderator, directly or through a link. Idempotent.
 pub(super) fn let_in(turn: &mut Turn<'_>, room: RoomId, account: AccountId) -> Result<(), Refusal> {
     if is_let_in(turn.rooms(), room, account) && turn.is_abreast() {
         return Ok(());
@@ -69,13 +69,14 @@ pub(super) fn let_in(turn: &mut Turn<'_>, room: RoomId, account: AccountId) -> R
     turn.change(KEPT, room, account.bits(), Merge::Last, &())
 }
 
-/// He is told that he may join, if somebody else let him in.
+/// Notifies the user that they can join, if someone else admitted them.
 pub(super) fn changed(after: &mut After<'_>) {
     let (room, account) = (after.event.room, after.whom());
     if account == after.event.actor {
         return; // he came by a link, and is shown the room
     }
-    // This may be old news, and he may be banned by now: then he must not learn the room's name.
+    // The event may be stale and the user banned by now, in which case they must not learn the
+    // room's name.
     let may = after.may(account, Deed::Join) && after.rooms().name(room).is_some();
     if may && !ignores(after.rooms(), account, after.event.actor) {
         let to_you = ToYou::Joinable { by: after.change.nick.clone() };

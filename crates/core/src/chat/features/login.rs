@@ -1,4 +1,5 @@
-//! Coming in by name and password, on any server: the answer is a token, with which the client attaches.
+//! Login by name and password on any server. The response is a token with which the client
+//! attaches.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,24 +9,25 @@ use crate::types::id::AccountId;
 use crate::types::secret::Secret;
 use crate::wire::session::{Asked, Why};
 
-/// Asks for a token. It is said before the attach, and answered by [`LoggedIn`]. `chat/sessions/login.rs` carries
-/// it out.
+/// Requests a token. Sent before the attach and answered by [`LoggedIn`].
+/// `chat/sessions/auth/login.rs` handles it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Login {
     /// The registered name; with a suffix, exactly that account.
     pub name: String,
     /// The password.
     pub password: Secret,
-    /// What to call the device, as its person knows it: `bob's phone`. The same name is the same device.
+    /// A name that the user recognises, such as `bob's phone`. The same name identifies the same
+    /// device.
     pub device: String,
 }
 
-/// Whoever asked is in.
+/// The response to a successful login.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct LoggedIn {
-    /// As whom.
+    /// The account.
     pub account: AccountId,
-    /// What to attach with.
+    /// The token to attach with.
     #[serde(with = "serde_bytes")]
     pub token: Vec<u8>,
 }
@@ -37,7 +39,8 @@ impl Feature for Login {
 impl Tell for LoggedIn {}
 
 impl Login {
-    /// Reads it; `None` if something else is asked. A newer program may say more behind what is known here.
+    /// Decodes it, or returns `None` for another request. Trailing fields from newer clients are
+    /// ignored.
     pub(crate) fn read(asked: &Asked) -> Option<Self> {
         if asked.number != Self::NUMBER {
             return None;

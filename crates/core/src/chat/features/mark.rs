@@ -1,4 +1,5 @@
-//! What a client has shown: direct messages no longer wait for their reader, and a room is read up to there.
+//! Marks messages as displayed: direct messages stop being pending, and a room's read marker
+//! advances.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,13 +8,13 @@ use crate::types::id::{RequestId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::{MARKS_MAX, Why};
 
-/// Says that lines have been shown: to a person, unless the session is
+/// Reports that entries were displayed to a user, unless the session is
 /// [`Request::Unattended`](crate::wire::session::Request::Unattended).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Mark {
     /// Answered by [`Item::Done`](crate::wire::session::Item::Done).
     pub request: RequestId,
-    /// Their rooms and places, up to [`MARKS_MAX`].
+    /// Their rooms and keys, up to [`MARKS_MAX`].
     pub shown: Vec<(RoomId, Key)>,
 }
 

@@ -1,5 +1,5 @@
-//! What an account has: its rooms and conversations, and what is new in each. One count for all its devices,
-//! made from one mark.
+//! An account's rooms and direct conversations, with their unread counts. All devices share one
+//! count, derived from one read marker.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,13 +11,13 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Fact;
 
-/// Unread lines are counted up to here. This number means "this many or more".
+/// Unread counts saturate at this value, which means "this many or more".
 pub const COUNTED_MAX: u8 = 100;
-/// The most bytes that a list shows of a line.
+/// The maximum length of a message preview, in bytes.
 pub const PREVIEW_BYTES_MAX: usize = 160;
 
-/// Asks for all that the account has, and for each change of it while the session lasts. It is done when
-/// all of it was told.
+/// Subscribes to the account's conversations for the rest of the session. `Done` follows the
+/// initial state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Follow {}
 
@@ -44,16 +44,16 @@ impl Ask for Follow {
     }
 }
 
-/// Conversations of the account that are new to this session, or have changed.
+/// The account's conversations that are new to this session or have changed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Mine {
-    /// As they are.
+    /// Their current state.
     pub conversations: Vec<Conversation>,
-    /// The account is not in these any more.
+    /// Conversations that the account has left.
     pub gone: Vec<RoomId>,
-    /// How far the account has read, for conversations in which more may be new than is counted.
+    /// Read positions for conversations whose unread count may be incomplete.
     pub read_upto: Vec<ReadUpto>,
-    /// The account has these too. How they are is told once their last lines are read from the disk.
+    /// Further conversations, whose state follows once their recent history is loaded from disk.
     pub later: Vec<RoomId>,
 }
 
@@ -71,72 +71,75 @@ impl Tell for Mine {
     }
 }
 
-/// What an account has read of a conversation. What is new begins below the last of these lines.
+/// An account's read position in a conversation. Unread messages start after the last entry
+/// covered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ReadUpto {
     /// The conversation.
     pub room: RoomId,
-    /// Everything up to this line counts as read: it is from before the account joined, or far above what it has read.
+    /// Everything up to this key counts as read: it predates the join, or is far older than what
+    /// was read.
     pub since: Key,
-    /// What some device of the account has shown.
+    /// The events that any device of the account has displayed.
     pub seen: Vector,
 }
 
 impl ReadUpto {
-    /// Whether a line is read.
+    /// Whether an entry has been read.
     pub fn covers(&self, line: Key) -> bool {
         line <= self.since || self.seen.covers(line.event())
     }
 }
 
-/// A room that the account is a member of, or its direct messages with somebody.
+/// A room that the account has joined, or a direct conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Conversation {
     /// Its id.
     pub room: RoomId,
-    /// What, or with whom.
+    /// The room or the other user.
     pub with: With,
-    /// Lines of others that no device of the account has shown, up to [`COUNTED_MAX`].
+    /// Messages from others that no device has displayed, up to [`UNREAD_COUNT_MAX`].
     pub unread: u8,
-    /// Those among them that name the account.
+    /// How many of them mention the account.
     pub mentions: u8,
-    /// The first of them, as far as they are counted. If more may be new, [`Mine::read_upto`] tells where that begins.
+    /// The first counted unread message. If there may be more, [`ConversationsUpdate::read_upto`]
+    /// gives their start.
     pub first_unread: Option<Key>,
-    /// The last line.
+    /// The last message.
     pub newest: Option<Newest>,
 }
 
-/// What a conversation is.
+/// The kind of a conversation, with its details.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum With {
     /// A room.
     Room {
         /// Its name.
         name: String,
-        /// Who may come in.
+        /// Its join policy.
         door: Door,
-        /// What the account may do there: as much as somebody of that rank.
+        /// The account's effective rank in it.
         rank: Rank,
-        /// Why the account may not write there; empty: it may.
+        /// Why the account cannot post there; empty if it can.
         silence: String,
     },
     /// Direct messages.
     Person {
-        /// With whom.
+        /// The other user.
         account: AccountId,
-        /// The name he goes by.
+        /// Their nickname.
         nick: String,
     },
 }
 
-/// The last line of a conversation.
+/// The last message of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Newest {
-    /// Its place.
+    /// Its position in the timeline.
     pub key: Key,
-    /// Who said it.
+    /// The sender.
     pub account: AccountId,
-    /// His name then.
+    /// The sender's nickname at the time.
     pub nick: String,
     /// Its beginning, up to [`PREVIEW_BYTES_MAX`].
     pub text: String,
@@ -149,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn older_programs_read_what_they_know_and_are_understood() {
+    fn update_is_compatible_with_older_versions() {
         let (room, since) = (RoomId::new(1), Key::MIN);
         let read_upto = vec![ReadUpto { room, since, seen: Vector::new() }];
         let (conversations, gone, later) = (vec![], vec![room], vec![room]);

@@ -1,20 +1,21 @@
-//! What people can ask of rooms and of each other: one file for each.
+//! Features: the requests that users can make about rooms and each other, one file each.
 //!
-//! A file says what is asked, what that costs, who may, what is written, and what the answer is. The list
-//! below joins it to the request on the wire. It reaches the rest of the server by its `Turn` alone.
+//! A file defines the request, its cost, its permissions, its writes and its response. The list
+//! below maps it to its wire number. It reaches the rest of the server only through its `Turn`.
 //!
-//! Not here: messages, and requests about the session or the server (an attach, a ping). The wire knows their types,
-//! and `chat/sessions` carries them out.
+//! Messages and requests about the session or server (attach, ping) are not features. The wire
+//! format defines their types, and `chat/sessions` handles them.
 //!
-//! What a feature keeps stands in registers: each holds one value, about one thing in one room. It is written by a
-//! [`Change`](crate::types::event::Change), which says itself whether the first or the last one counts. So servers
-//! merge changes without knowing the feature. When one is on a server's disk, `changed` in the feature's file does
-//! there what follows from it, by its `After` alone.
+//! A feature stores its state in registers, each holding one value about one subject in one room. A
+//! register is written by a [`Change`](crate::types::event::Change), which itself says whether the
+//! first or last write wins, so servers merge changes without knowing the feature. Once a change is
+//! on a server's disk, `changed` in the feature's file applies its effects there, only through its
+//! `After`.
 //!
-//! To add one, begin with a copy of `pins.rs` if it is about a message, of `quiet.rs` if it is about a person, of
-//! `doors.rs` if it is about a room, and of `TopicLine` in `topic.rs` if it only tells something. Who may do what is
-//! one table, in [`crate::chat::access`]. What is kept gets a line in `kept!` below. `docs/adding-a-feature.md` names the
-//! other files that it takes.
+//! To add a feature, copy `pins.rs` if it is about a message, `quiet.rs` if about a user,
+//! `policy.rs` if about a room, or `TopicLine` in `topic.rs` if it is read-only. Permissions are
+//! one table in [`crate::chat::access`]. Stored state needs an entry in `kept!` below.
+//! `docs/architecture.md` lists the other files to change.
 
 pub mod appoint;
 pub mod away;
@@ -91,8 +92,8 @@ macro_rules! features {
         $($kind:ident $(or $also:literal)? => $released:ty,)*
         $($number:literal => $ask:ty,)*
     ) => {
-        /// The feature that a request is of; `None` for what is about the session itself, and for what
-        /// this version cannot read.
+        /// Decodes a request into its feature's handler. Returns `None` for session requests and
+        /// those this version cannot decode.
         pub(crate) fn feature(request: &Request) -> Option<Box<dyn Ask>> {
             match request {
                 $(Request::$kind(Raw(what)) => read::<$released>(what),)*
@@ -105,7 +106,7 @@ macro_rules! features {
             }
         }
 
-        /// Whether what is asked by that number changes something.
+        /// Whether the request with this number changes state.
         pub(crate) const fn effect(number: u16) -> Effect {
             match number {
                 $($number => <$ask as Feature>::EFFECT,)*
@@ -114,7 +115,7 @@ macro_rules! features {
             }
         }
 
-        /// The bytes of a request that only its feature can read.
+        /// The request's opaque body, which only its feature can decode.
         pub(crate) fn unread(request: &Request) -> Option<&[u8]> {
             match request {
                 $(Request::$kind(Raw(what)))|* => Some(what.as_slice()),
@@ -143,13 +144,13 @@ macro_rules! features {
             }
         )*
 
-        /// All of them.
+        /// All request numbers.
         #[cfg(test)]
         pub(crate) const NUMBERS: &[u16] = &[$($($also,)?)* $($number,)*];
     };
 }
 features! {
-    // Requests of the first release have kinds of their own on the wire. Most can be asked by a number, too.
+    // First-release requests have their own wire kinds. Most can also be sent by number.
     Nick or 101 => Nick,
     Topic or 102 => Topic,
     Kick or 103 => Kick,
@@ -161,7 +162,7 @@ features! {
     Close or 109 => Close,
     Rooms => ListRooms,
     Mark => Mark,
-    // All others, by the number in `Asked`. A number is never used again.
+    // All others, by their number in `Asked`. Numbers are never reused.
     1 => pins::Pin,
     2 => pins::Pins,
     3 => mine::Follow,
@@ -211,7 +212,7 @@ macro_rules! told {
     };
 }
 told! {
-    // What a session asked for, and why it is refused something. A number is never used again.
+    // Updates, responses and refusal details. Numbers are never reused.
     1 => mine::Mine,
     2 => people::People,
     3 => settings::Settings,
@@ -253,7 +254,7 @@ fn changed(after: &mut After<'_>) {
 
 macro_rules! follow_up {
     ($($kind:ident => $changed:path,)*) => {
-        /// Does what follows from an event that is on the disk, if a feature wrote it.
+        /// Applies the effects of a persisted event, if a feature wrote it.
         pub(crate) fn follow_up(after: After<'_, ()>) {
             match after.event.kind {
                 $(event::$kind::KIND => after.read::<event::$kind>($changed),)*
@@ -263,34 +264,36 @@ macro_rules! follow_up {
     };
 }
 follow_up! {
-    // What features write, and what follows from it. That of the first release has kinds of its own…
+    // The events that features write, and their handlers. First-release events have their own
+    // kinds.
     RoomCreate => names::made,
     Join => open::joined,
     Leave => open::left,
     Kick => kick::changed,
     Role => roles::changed,
     Nick => nick::changed,
-    // … and all else has numbers: see `kept!`.
+    // All others have numbers: see `kept!`.
     Change => changed,
 }
 
-/// What whoever watches a room sees of it, in the order in which it is told. A feature that shows something more has a
-/// line here, and its `changed` calls [`After::changed_for_watchers`].
+/// The state sent to a room's subscribers, in order. A feature that adds to it needs an entry here,
+/// and its `changed` calls [`After::changed_for_watchers`].
 pub(crate) fn sight(chat: &Chat, room: RoomId) -> Vec<Fact> {
     let Chat { rooms, presence, aways, .. } = chat;
     let mut sight = vec![
         people::People::of(room, rooms, presence, aways).fact(),
         pins::Pinned::of(rooms, room).fact(),
     ];
-    // A server that has not heard of the room yet does not know its name. Whoever has it open does.
+    // A server that has not received the room yet does not know its name. A client that has it open
+    // does.
     if rooms.name(room).is_some() {
         sight.push(doors::RoomIs::of(rooms, room, doors::ToYou::Open).fact());
     }
     sight
 }
 
-/// What whoever follows an account sees of it besides its conversations. A feature that shows something more has a line
-/// here, and its `changed` calls [`After::changed_for_own_devices`].
+/// The state sent to an account's followers besides its conversations. A feature that adds to it
+/// needs an entry here, and its `changed` calls [`After::changed_for_own_devices`].
 pub(crate) fn own_sight(chat: &Chat, account: AccountId) -> Vec<Fact> {
     let mut sight = vec![settings::Settings::of(&chat.rooms, account).fact()];
     if owner::owner(&chat.rooms).is_some() {
@@ -299,81 +302,84 @@ pub(crate) fn own_sight(chat: &Chat, account: AccountId) -> Vec<Fact> {
     sight
 }
 
-/// Something that can be asked.
+/// The server-side handler of a request.
 pub(crate) trait Ask {
-    /// What it takes out of its account's bucket; see [`cost`].
+    /// The tokens that it takes from the account's rate-limit bucket; see [`cost`].
     fn cost(&self) -> u64;
 
-    /// Its texts, which are looked at before anything of it is kept.
+    /// Its text fields, which are validated before the request is queued.
     fn texts(&self) -> Vec<Text<'_>> {
         Vec::new()
     }
 
-    /// Whether the answer may be long: a client that has not taken its last long answers waits with the next one.
+    /// Whether the response may be long. Such a request waits until the client has consumed earlier
+    /// long responses.
     fn is_answered_at_length(&self) -> bool {
         false
     }
 
-    /// Whose account the change is written for, if not the asker's: it is known under that when it is asked for again.
+    /// The account for which the change is written, if not the requester's. Retries are
+    /// deduplicated under it.
     fn written_for(&self) -> Option<AccountId> {
         None
     }
 
-    /// Does it, or nothing at all.
+    /// Executes the request completely or not at all.
     ///
     /// # Errors
-    /// Why not.
+    /// The reason for the refusal.
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal>;
 
-    /// Answers a change that is asked for again although it was made the first time. It is not made twice.
+    /// Answers a retry of a change that was already applied, without applying it again.
     ///
     /// # Errors
-    /// As for [`Self::carry_out`].
+    /// As for [`Self::execute`].
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.done();
         Ok(())
     }
 }
 
-/// What has a number in `features!` or `told!`.
+/// A type that has a number in `features!` or `told!`.
 pub trait Listed {
     /// The number.
     const UNDER: u16;
 }
 
-/// What a program can ask by number. A change that is asked for again, after its server died, is done once.
+/// A request that clients send by number. A change that is retried after a failover is applied
+/// once.
 pub trait Feature: Listed + Serialize + DeserializeOwned {
     /// Its number in [`Asked`].
     const NUMBER: u16 = Self::UNDER;
-    /// Whether it only tells something, or changes it.
+    /// Whether it reads or changes state.
     const EFFECT: Effect;
 }
 
-/// A request that servers of the first release know, too: as a kind of its own on the wire, and without a
-/// name for a change.
+/// A request that first-release servers also know, as its own wire kind and without a change ID.
 pub trait Released: Serialize + DeserializeOwned + Into<Request> {
     /// Its number in [`Asked`].
     const NUMBER: u16;
 
-    /// The same with the client's name for a change, for servers from
-    /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on; to join or leave a room, from
-    /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE) on.
+    /// Builds the request with the client's change ID, for servers from
+    /// [`FEATURES_SINCE`](crate::wire::session::FEATURES_SINCE) on, or from
+    /// [`JOINS_SINCE`](crate::wire::session::JOINS_SINCE) on for joining and leaving.
     fn named(&self, request: RequestId, mid: Mid) -> Request {
         Request::Feature(Asked { request, mid, number: Self::NUMBER, what: written(self) })
     }
 }
 
-/// Something that a feature tells by itself.
+/// An update that a feature sends to clients.
 pub trait Tell: Listed + Serialize + DeserializeOwned {
     /// Its number in [`Fact`].
     const NUMBER: u16 = Self::UNDER;
 
-    /// As it travels.
+    /// Encodes it for the wire.
     fn fact(&self) -> Fact {
         Fact { number: Self::NUMBER, what: written(self) }
     }
 
-    /// Reads it; `None` if the fact is another one. A newer server may say more behind what is known here.
+    /// Decodes it, or returns `None` for another update. Trailing fields from newer servers are
+    /// ignored.
     fn read(fact: &Fact) -> Option<Self> {
         if fact.number != Self::NUMBER {
             return None;
@@ -382,12 +388,12 @@ pub trait Tell: Listed + Serialize + DeserializeOwned {
     }
 }
 
-/// Whether something that is asked changes anything.
+/// Whether a request changes state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// No.
+    /// It is read-only.
     Reads,
-    /// Yes.
+    /// It changes state.
     Changes,
 }
 
@@ -396,9 +402,9 @@ fn read<A: Ask + DeserializeOwned + 'static>(what: &[u8]) -> Option<Box<dyn Ask>
     rest.is_empty().then(|| Box::new(ask) as Box<dyn Ask>)
 }
 
-/// Lets a request pass if its body is what its kind says, which the wire cannot tell of a [`Raw`] one: for
-/// gateways, behind [`Wire::decode`]. What is asked by number passes. It may be of a newer program, and is
-/// refused in its turn.
+/// Checks that a request's body matches its kind, which the wire layer cannot do for a [`Raw`]
+/// body. Gateways call this after [`Wire::decode`]. Numbered requests always pass: they may come
+/// from a newer client, and are refused when handled.
 ///
 /// # Errors
 /// [`DecodeError::Malformed`].
@@ -410,42 +416,42 @@ pub fn checked(request: Request) -> Result<Request, DecodeError> {
     if is_read { Ok(request) } else { Err(DecodeError::Malformed(request.kind())) }
 }
 
-/// What the answer to a feature's request names.
+/// The ID that the response to a feature request echoes.
 pub(crate) fn request_id(request: &Request) -> Option<RequestId> {
     match request {
         Request::Feature(asked) => Some(asked.request),
-        // It comes first in all of the first release.
+        // It is the first field of every first-release request.
         request => postcard::take_from_bytes(unread(request)?).ok().map(|(id, _)| id),
     }
 }
 
-/// What things cost. The unit is one message.
+/// Rate-limit costs, in units of one message.
 pub(crate) mod cost {
-    /// Something that is in memory.
+    /// A lookup in memory.
     pub(crate) const LOOK: u64 = 1;
     /// A page from the disk, or a list.
     pub(crate) const READ: u64 = 10;
-    /// A register, on every server's disk and in its memory.
+    /// A register write, which takes disk space and memory on every server.
     pub(crate) const WRITE: u64 = 20;
 }
 
-/// The most bytes that a name may have: as many as the longest name of a room, which is longer than any nick with its
-/// suffix.
+/// The maximum length of a name in bytes: that of the longest room name, which exceeds any nickname
+/// with its suffix.
 const NAME_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
 const _: () = assert!(NAME_BYTES_MAX > 4 * NICK_CHARS_MAX + 8);
 
-/// A text of a request.
+/// A text field of a request.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Text<'a> {
-    /// What kind of text it is, to tell somebody who wrote too much.
+    /// The field's name, for the error when it is too long.
     pub(crate) what: &'static str,
     pub(crate) text: &'a str,
-    /// The most bytes that it may have.
+    /// The maximum length in bytes.
     pub(crate) max: usize,
 }
 
 impl<'a> Text<'a> {
-    /// The name of a room or a person.
+    /// The name of a room or a user.
     pub(crate) const fn name(text: &'a str) -> Self {
         Self { what: "name", text, max: NAME_BYTES_MAX }
     }
@@ -461,7 +467,7 @@ mod tests {
     use crate::wire::session::{CloseMode, Mode, Target};
 
     #[test]
-    fn what_this_version_keeps_is_listed_once_and_obeyed_by_this_version() {
+    fn stored_features_are_unique_and_supported_by_this_version() {
         let (later, kept) = SINCE.0.split_last().unwrap();
         assert_eq!(*later, (LATER, SERVER_MINOR + 1));
         let is_obeyed = |since: u16| (CHANGES_FROM..=SERVER_MINOR).contains(&since);
@@ -471,12 +477,12 @@ mod tests {
     }
 
     #[test]
-    fn a_token_or_a_link_that_is_told_shows_itself_in_no_dump() {
+    fn debug_output_hides_update_payload() {
         let fact = Fact { number: invite::InvitationIs::NUMBER, what: b"secret".to_vec() };
         assert_eq!(format!("{fact:?}"), "Fact(number 8, 6 bytes)");
     }
 
-    /// One of each of the first release, with its kind and its body as postcard writes it.
+    /// One of each first-release request, with its kind and postcard-encoded body.
     fn released() -> [(Request, &'static [u8]); 11] {
         let request = RequestId(300);
         let (room, nick) = (|| "tea".to_string(), || "bob".to_string());
@@ -507,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_of_the_first_release_have_the_bytes_they_had() {
+    fn first_release_requests_keep_their_encoding() {
         for (request, bytes) in released() {
             let mut frame = vec![request.kind()];
             request.encode_body(&mut frame);
@@ -518,7 +524,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_that_no_feature_can_read_is_malformed_but_not_of_one_asked_by_number() {
+    fn undecodable_body_is_malformed_unless_numbered() {
         let read = |kind: u8, body: &[u8]| Request::decode(kind, body).and_then(checked);
         for kind in [2, 3, 5, 6, 7, 8, 9, 10, 11, 14, 17] {
             assert_eq!(read(kind, b"\x07\x09tea"), Err(DecodeError::Malformed(kind)));

@@ -1,13 +1,14 @@
-//! What rooms are called: a new name, a room taken away, and the way from a name to a room.
+//! Creating, renaming, deleting and finding rooms by name.
 //!
-//! A room keeps its id and goes on being found by its old names; which room a name finds stands in
-//! `chat/rooms/called.rs`. Each name is a register of its own, so that of two given at the same time both
-//! find the room. They are never erased, and neither is what says that a room was deleted: whoever has not heard
-//! of it would bring the room back.
+//! A renamed room keeps its ID and is still found by its old names; `chat/rooms/naming.rs` resolves
+//! them. Each name is a separate register, so both of two concurrent renames find the room. Names
+//! and deletion markers are never erased, because a server that missed them would resurrect the
+//! room.
 //!
-//! A room is deleted while all servers are linked, so that nobody goes on talking in it who could not know. What
-//! is said in it at that moment elsewhere goes with it: its floor is a little ahead of all clocks. Until that is
-//! over nobody can have the name, or a line that was on its way would make the room anew.
+//! Deleting a room requires all servers to be linked, so that nobody keeps posting in it unaware.
+//! Messages sent elsewhere at that moment are deleted too, because the retention cutoff is set
+//! slightly ahead of all clocks. The name is unavailable until that time has passed, or an
+//! in-flight message would recreate the room.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,14 +23,14 @@ use crate::types::id::RoomId;
 use crate::types::name::{composed, fold};
 use crate::wire::session::{Why, check_room};
 
-/// The number of its changes: they stand beside those of how a room is.
+/// The feature number of its registers, shared with the room settings.
 pub(crate) const KEPT: u16 = doors::KEPT;
-/// The most names that a room may ever have had besides the one that its founder gave it.
+/// The maximum number of names that a room can ever have besides its original one.
 pub const NAMES_MAX: usize = 64;
-/// What people in a room are told when it is deleted, as the reason why they are out.
+/// The reason given to a room's members when it is deleted.
 pub const DELETED_WHY: &str = "the room was deleted";
 
-/// Gives a room another name. It is found by its old ones until another room is called so.
+/// Renames a room. Each old name finds it until another room takes that name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenameRoom {
     /// The room.
@@ -38,21 +39,22 @@ pub struct RenameRoom {
     pub name: String,
 }
 
-/// Deletes a room with all that was said in it. If somebody uses its name later, that makes another room.
+/// Deletes a room and all its messages. Using its name later creates a different room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeleteRoom {
     /// The room.
     pub room: RoomId,
 }
 
-/// Makes a room, also where an old name finds another one.
+/// Creates a room, even if the name is an old name of another room.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MakeRoom {
     /// Its name.
     pub name: String,
 }
 
-/// Asks for the room that a name finds. Answered by a [`RoomList`](crate::wire::session::RoomList) of one.
+/// Looks up a room by name. Answered by a [`RoomList`](crate::wire::session::RoomList) with one
+/// entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FindRoom {
     /// The name, in any spelling.
@@ -75,16 +77,16 @@ impl Feature for FindRoom {
     const EFFECT: Effect = Effect::Reads;
 }
 
-/// The room that is called so now.
+/// The room that currently has this name.
 fn called(turn: &Turn<'_>, name: &str) -> Option<RoomId> {
     let rooms = turn.rooms();
     let is_called_so = |room: &RoomId| rooms.name(*room).is_some_and(|now| fold(now) == fold(name));
     rooms.find(name).filter(is_called_so)
 }
 
-/// Whether a room can be called so from now on.
+/// Checks that a room can take this name.
 fn check_new(turn: &Turn<'_>, name: &str) -> Result<(), Refusal> {
-    // Somebody else may be making it at this moment.
+    // Someone else may be creating it right now.
     if called(turn, name).is_some() || !turn.is_free(turn.rooms().next_of(name)) {
         return Err(is_taken(name));
     }
@@ -138,7 +140,7 @@ impl Ask for DeleteRoom {
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.may(self.room, Deed::Delete).map_err(|no| self.no_to_owner(turn).unwrap_or(no))?;
         check_all_hear(turn)?;
-        // Ids are made from the clock of any server, and that one may be as far ahead of this one.
+        // Message IDs use the clock of any server, which may be this far ahead of ours.
         let ahead_ms = turn.max_skew_ms().saturating_mul(2);
         let ms = turn.clock_ms().saturating_add(ahead_ms);
         turn.change(KEPT, self.room, DELETED, Merge::First, &ms)?;
@@ -148,7 +150,7 @@ impl Ask for DeleteRoom {
     }
 }
 
-/// Whether no server goes on with a room that is deleted now.
+/// Checks that all servers are linked, so that none keeps using the deleted room.
 fn check_all_hear(turn: &Turn<'_>) -> Result<(), Refusal> {
     if turn.hears_all() || bug!(DeletedAlone) {
         return Ok(());
@@ -162,7 +164,8 @@ fn check_all_hear(turn: &Turn<'_>) -> Result<(), Refusal> {
 }
 
 impl DeleteRoom {
-    /// Why the owner of the cluster cannot delete a room that he sees in his list, but may not know of otherwise.
+    /// The refusal for the cluster's owner about a room that they see in their list but otherwise
+    /// cannot access.
     fn no_to_owner(&self, turn: &Turn<'_>) -> Option<Refusal> {
         turn.must_own().ok()?;
         turn.may(self.room, Deed::Find).err()?;
@@ -183,7 +186,7 @@ impl Ask for MakeRoom {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         check_room(&self.name).map_err(|why| (Why::Invalid, why))?;
-        // It may be asked again of the next server.
+        // This may be a retry after a failover.
         let there = called(turn, &self.name);
         let is_mine =
             there.is_some_and(|room| turn.rooms().rank(room, turn.account()) == Rank::Founder);
@@ -197,7 +200,7 @@ impl Ask for MakeRoom {
         Ok(())
     }
 
-    /// Somebody else may have made it first, at another server that this one did not hear then.
+    /// Someone else may have created it first, on a server that was unreachable at the time.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         if !turn.has_made(&self.name) {
             return Err(is_taken(&self.name));
@@ -223,21 +226,21 @@ impl Ask for FindRoom {
     }
 }
 
-/// Whoever has a deleted room open is out of it.
+/// Closes a deleted room for its subscribers.
 pub(super) fn changed(after: &mut After<'_>) {
     let by = after.change.nick.clone();
     close_if_deleted(after, by);
 }
 
-/// After a cut, another person may turn out to be its founder. Whoever counted as that so far could have a private room
-/// open without being in it, and cannot any more.
+/// After a partition, a different user may turn out to be the founder. The previous one loses
+/// access to a private room that they had open without being a member.
 pub(super) fn made(after: &mut After<'_, RoomCreate>) {
     let why = "the room is private, and someone else created it first";
     after.put_out_strangers(after.event.room, String::new(), why);
     close_if_deleted(after, String::new());
 }
 
-/// Closes the room for everybody if it is deleted. A server may hear of that before it hears that the room was made.
+/// Closes the room for everyone if it is deleted. The deletion may arrive before the creation.
 fn close_if_deleted<What>(after: &mut After<'_, What>, by: String) {
     let (rooms, room) = (after.rooms(), after.event.room);
     if rooms.made_by(&RegisterKey::Room(room)).is_some() && rooms.is_deleted(room) {
@@ -250,11 +253,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_kept_apart_from_each_other_and_from_all_else_about_a_room() {
+    fn name_subkeys_are_distinct_from_each_other_and_from_settings() {
         assert_eq!(about("Caf\u{e9}"), about("cafe\u{301}"));
         assert_ne!(about("tea"), about("tee"));
         assert!(is_name(about("tea")) && !(1..=3).chain([DELETED, 6]).any(is_name));
-        // It lies on disks.
+        // This is part of the disk format.
         assert_eq!(about("tea") & 0xffff_ffff, 4);
     }
 }

@@ -1,4 +1,4 @@
-//! The name somebody goes by. Who asks first has it, unless somebody has registered it; see
+//! Changing a nickname. The first claim wins unless the name is registered; see
 //! [`crate::chat::rooms::Rooms::nick`].
 
 use serde::{Deserialize, Serialize};
@@ -12,7 +12,7 @@ use crate::wire::session::{Why, check_nick};
 /// Asks for another name. Answered by [`Named`](crate::wire::session::Named).
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Nick {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
     /// The name asked for.
     pub nick: String,
@@ -43,7 +43,7 @@ impl Ask for Nick {
     }
 }
 
-/// Those who see him in a room are shown that.
+/// Shows the change to users who share a room with the account.
 pub(super) fn changed(after: &mut After<'_, event::Nick>) {
     after.show_to_neighbours();
 }

@@ -1,8 +1,8 @@
-//! Opening a room and closing it. Somebody who joins a room is in it until he leaves or is put out. Somebody who only
-//! looks in is there while he has it open.
+//! Opening and closing rooms. A user who joins is a member until they leave or are removed. A user
+//! who only watches is present while the room is open.
 //!
-//! A client may ask again for a join from before its person was put out, or for a leave from before he came back on
-//! another device. So neither is repeated.
+//! A client may retry a join from before its user was kicked, or a leave from before they rejoined
+//! on another device. Neither is therefore applied again.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use crate::types::event::{Join, Leave};
 use crate::types::id::RequestId;
 use crate::wire::session::{CloseMode, ClosedWhy, Mode};
 
-/// What it costs to look into a room, or to close it.
+/// The cost of watching or closing a room.
 const LOOK_IN: u64 = cost::READ / 2;
 
 /// Opens a room.
@@ -20,11 +20,12 @@ const LOOK_IN: u64 = cost::READ / 2;
 pub struct Open {
     /// Answered by [`RoomOpened`](crate::wire::session::RoomOpened).
     pub request: RequestId,
-    /// The room's name; it is made if nobody made it yet.
+    /// The room's name. The room is created if it does not exist.
     pub room: String,
-    /// How many of its last lines to show first, up to [`PAGE_LINES_MAX`](crate::wire::session::PAGE_LINES_MAX).
+    /// How many recent entries to send first, up to
+    /// [`PAGE_LINES_MAX`](crate::wire::session::PAGE_LINES_MAX).
     pub last: u32,
-    /// As a member for good, or while this session lasts.
+    /// Whether to join, or to watch for this session only.
     pub mode: Mode,
 }
 
@@ -62,7 +63,7 @@ impl Ask for Open {
         turn.open_room(self.clone())
     }
 
-    /// Opens the room as for looking in. If he was put out in the meantime, he is told that.
+    /// Opens the room in watch mode. A user who was removed in the meantime is told so.
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.open_room(Self { mode: Mode::Watch, ..self.clone() })
     }
@@ -88,17 +89,17 @@ impl Ask for Close {
     }
 }
 
-/// He is in, and everybody there sees him.
+/// Updates the user's conversation list and the room's member list.
 pub(super) fn joined(after: &mut After<'_, Join>) {
     after.changed_for(after.event.actor);
     after.changed_for_watchers();
 }
 
-/// He is out on all his devices.
+/// Closes the room on all of the user's devices.
 pub(super) fn left(after: &mut After<'_, Leave>) {
     let (room, account) = (after.event.room, after.event.actor);
     after.close_older(&ClosedWhy::Left);
-    // Where anybody may look in, he may have come back to do that.
+    // In a public room, the user may have reopened it just to watch.
     if Rules::of(after.rooms(), room).door == Door::Invited {
         after.put_out(account, &ClosedWhy::Left);
     }

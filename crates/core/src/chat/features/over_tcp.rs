@@ -1,5 +1,5 @@
-//! Where programs find the servers over TCP. Each program is told when it attaches: once its network lets no UDP
-//! through, it can no longer ask.
+//! The servers' TCP addresses. Every client receives them on attach, because it cannot ask once its
+//! network blocks UDP.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use super::Tell;
 
-/// Told right behind a `Welcome`, if any server listens elsewhere than where programs try unasked.
+/// Sent right after `Welcome` if any server listens somewhere other than the default that clients
+/// try.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct OverTcp {
-    /// By the address at which a server is known: where else it listens. Each is host:port.
+    /// Each server's additional `host:port` addresses, keyed by its known address.
     pub servers: BTreeMap<String, Vec<String>>,
 }
 

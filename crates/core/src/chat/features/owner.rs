@@ -1,8 +1,10 @@
-//! Who owns the cluster: whoever opened the newest link first, or was given it by the owner before him.
+//! Cluster ownership. The owner is whoever first redeemed the newest owner link, or received it
+//! from the previous owner.
 //!
-//! Links are made on a server's machine ([`Pass`]), also for clusters that are older than this feature. The log says
-//! who opened one. If two people open it at the same moment at two servers, the register merges so that the first has
-//! it everywhere. Nobody is told that he owns the cluster while an earlier opening can still turn up.
+//! Links are created on a server's host ([`Pass`]), including for clusters that predate this
+//! feature. The log records who redeemed one. If two users redeem it concurrently on different
+//! servers, the register merges so that the first wins everywhere. Ownership is not confirmed while
+//! an earlier redemption could still arrive.
 
 use serde::{Deserialize, Serialize};
 
@@ -20,18 +22,19 @@ use crate::types::link::{Pass, SECRET_BYTES_MAX};
 use crate::types::secret::Secret;
 use crate::wire::session::Why;
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = OWNER;
 
-/// The most owners that a cluster may ever have had. Each one is kept…
+/// The maximum number of owners that a cluster can ever have. All of them stay stored.
 const OWNERS_KEPT_MAX: usize = 2000;
-/// … and this many of them got it from the owner before. The rest is for links, so that the people who run the servers
-/// can always take the cluster back.
+/// How many of those can result from transfers. The rest is reserved for links, so that operators
+/// can always recover the cluster.
 const HANDED_OVER_MAX: usize = 1000;
-/// What stands for a link that was opened.
+/// The context string for the keyed hash that identifies a redeemed link.
 const OPENED: &str = "chatty 1 opened links that make an owner";
 
-/// Opens a link that makes the asker the owner. It is done when that stands on most servers.
+/// Redeems a link that makes the requester the owner. It completes once a majority of servers have
+/// stored the grant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Own {
     /// The link's secret: a [`Pass`].
@@ -42,7 +45,7 @@ impl Feature for Own {
     const EFFECT: Effect = Effect::Changes;
 }
 
-/// What somebody may do for the whole cluster: [`Rank::Founder`] owns it, [`Rank::Op`] invites people to it.
+/// A user's cluster role: [`Rank::Founder`] owns it, and [`Rank::Op`] can invite users.
 pub fn office(rooms: &Rooms, account: AccountId) -> Rank {
     match owner(rooms) {
         Some(owner) if owner == account => Rank::Founder,
@@ -51,7 +54,7 @@ pub fn office(rooms: &Rooms, account: AccountId) -> Rank {
 }
 
 impl Turn<'_> {
-    /// For what only the owner of the cluster may do.
+    /// Checks that the requester owns the cluster.
     pub(crate) fn must_own(&self) -> Result<(), Refusal> {
         let why = match owner(self.rooms()) {
             Some(owner) if owner == self.account() => return Ok(()),
@@ -63,7 +66,7 @@ impl Turn<'_> {
         Err((Why::Forbidden, why.into()))
     }
 
-    /// Gives the cluster to somebody else.
+    /// Transfers the cluster to another user.
     pub(super) fn hand_cluster_over(&mut self, account: AccountId) -> Result<(), Refusal> {
         self.check_owners_kept(HANDED_OVER_MAX)?;
         let before = newest(self.rooms()).map_or(0, |(_, grant)| grant.since_ms);
@@ -116,7 +119,7 @@ impl Ask for Own {
     }
 }
 
-/// Whether somebody opened that link, or a newer one: it makes nobody owner any more.
+/// Whether this link or a newer one was redeemed, so that it no longer grants ownership.
 pub(super) fn is_opened(rooms: &Rooms, pass: Pass) -> bool {
     newest(rooms).is_some_and(|(_, grant)| grant.since_ms >= pass.made_ms)
 }
@@ -130,7 +133,7 @@ fn check_day(pass: Pass, now_ms: u64) -> Result<(), Refusal> {
     Err((Why::BadLink, why.into()))
 }
 
-/// Whether somebody without an account may come in to open that link.
+/// Checks that a user without an account can be admitted to redeem this link.
 pub(crate) fn check_unopened(rooms: &Rooms, pass: Pass, now_ms: u64) -> Result<(), Refusal> {
     if is_opened(rooms, pass) {
         let why =
@@ -140,7 +143,7 @@ pub(crate) fn check_unopened(rooms: &Rooms, pass: Pass, now_ms: u64) -> Result<(
     check_day(pass, now_ms)
 }
 
-/// Tells the asker that he owns the cluster, or who does.
+/// Confirms that the requester owns the cluster, or says who does.
 fn tell(turn: &mut Turn<'_>) -> Result<(), Refusal> {
     let Some((about, grant)) = newest(turn.rooms()) else { return Err(not_yet()) };
     if grant.account != turn.account() {
@@ -157,13 +160,13 @@ fn tell(turn: &mut Turn<'_>) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// The program asks again by itself, under the same name, until it is settled.
+/// The client retries with the same change ID until the grant is settled.
 fn not_yet() -> Refusal {
     (Why::Busy, "the change has not reached a majority of servers yet".into())
 }
 
-/// The new owner may do more in all his rooms, and the old one less. The old one may also have rooms open that he never
-/// joined and could only see as the owner: these are closed for him.
+/// Updates the permissions of the new and former owners in all their rooms, and closes rooms that a
+/// former owner could see only as the owner.
 pub(super) fn changed(after: &mut After<'_>) {
     for account in owners(after.rooms()) {
         after.changed_everywhere(account);

@@ -1,5 +1,5 @@
-//! Another password. It ends what others have of the account: their sessions, as each server hears of it, and their
-//! tokens.
+//! Changing a password. This invalidates the account's other tokens, and ends its other sessions as
+//! each server receives the change.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,10 +10,10 @@ use crate::io::PasswordWork;
 use crate::types::secret::Secret;
 use crate::wire::session::Why;
 
-/// Sets another password.
+/// Changes the password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangePassword {
-    /// The present one: whoever found an open session cannot take the account.
+    /// The current password, so that an unattended session is not enough to take over the account.
     pub old: Secret,
     /// The new one.
     pub new: Secret,

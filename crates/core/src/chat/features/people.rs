@@ -1,4 +1,4 @@
-//! The people of a room, told as they come, go and are away.
+//! A room's member list, updated as users arrive, leave or go away.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -12,11 +12,11 @@ use crate::chat::rooms::Rooms;
 use crate::types::event::Rank;
 use crate::types::id::{AccountId, RoomId};
 
-/// The most people told of one room; `who` tells all.
+/// The maximum number of users in an update. `who` lists all.
 pub const PEOPLE_TOLD_MAX: usize = 100;
 
-/// Asks for the people of a room that this session has open, now and on each change until it closes it. It
-/// is done when they were told.
+/// Subscribes to the member list of an open room until the session closes it. `Done` follows the
+/// initial list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Watch {
     /// The room.
@@ -27,45 +27,45 @@ impl Feature for Watch {
     const EFFECT: Effect = Effect::Reads;
 }
 
-/// The people of a room, as they are.
+/// The current member list of a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct People {
     /// The room.
     pub room: RoomId,
-    /// How many in all.
+    /// The total number of users.
     pub count: u32,
-    /// How many of them are here: neither away nor gone.
+    /// How many are online and not away.
     pub here: u32,
-    /// Up to [`PEOPLE_TOLD_MAX`] of them: those who are here, then those who are away, then those who are gone. Within
-    /// each part they are sorted by rank, the founder first, and then by name.
+    /// Up to [`MEMBERS_SENT_MAX`] users: online, then away, then offline. Each section is sorted by
+    /// rank, founder first, and then by name.
     pub people: Vec<Person>,
 }
 
 impl Tell for People {}
 
-/// Somebody in a room.
+/// A user in a member list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Person {
     /// The account.
     pub account: AccountId,
-    /// The name it goes by.
+    /// The nickname.
     pub nick: String,
     /// Member, op or founder.
     pub rank: Rank,
-    /// Where it is.
+    /// The user's presence.
     pub state: State,
 }
 
-/// Whether somebody can be talked to.
+/// Whether a user is available.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum State {
     /// Attached.
     Here,
-    /// Attached, and away by his own word.
+    /// Attached, and marked as away.
     Away {
         /// Since when, unix milliseconds.
         since_ms: u64,
-        /// Why; may be empty.
+        /// The reason, which may be empty.
         why: String,
     },
     /// Not attached.
@@ -89,7 +89,7 @@ impl Ask for Watch {
     }
 }
 
-/// Which part of the list somebody is in.
+/// A section of the member list.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Part {
     Here,
@@ -97,7 +97,7 @@ enum Part {
     Gone,
 }
 
-/// What decides the order before names do.
+/// The sort key that takes precedence over names.
 type Standing = (Part, Reverse<Rank>);
 
 impl State {
@@ -121,7 +121,7 @@ impl State {
 }
 
 impl People {
-    /// The members of a room, and whoever has it open.
+    /// Lists the room's members and all users who have it open.
     pub(crate) fn of(room: RoomId, rooms: &Rooms, presence: &Presence, aways: &Aways) -> Self {
         let accounts: BTreeSet<AccountId> =
             rooms.members(room).chain(presence.in_room(room)).collect();
@@ -133,7 +133,7 @@ impl People {
         let here = all.iter().filter(|((part, _), _)| *part == Part::Here).count();
         let (count, here) = (bounded(all.len()), bounded(here));
         if all.len() > PEOPLE_TOLD_MAX {
-            // Names are the slowest part, so they are looked up only for people who may be among the first.
+            // Name lookups are the slowest step, so do them only for users who may make the cut.
             let (_, (last, _), _) = all.select_nth_unstable(PEOPLE_TOLD_MAX - 1);
             let last = *last;
             all.retain(|(standing, _)| *standing <= last);
@@ -157,7 +157,7 @@ fn bounded(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-/// The first `most` of a list, in order. The rest is not sorted for that.
+/// The smallest `most` items in order, without sorting the rest.
 fn first<T: Ord>(mut list: Vec<T>, most: usize) -> Vec<T> {
     if list.len() > most {
         list.select_nth_unstable(most);
@@ -175,9 +175,9 @@ mod tests {
 
     const ROOM: RoomId = RoomId::new(1);
 
-    /// Somebody who has joined, of a name and a rank.
+    /// Adds a member with this name and rank.
     fn join(rooms: &mut Rooms, account: AccountId, nick: &str, rank: Rank) {
-        // Of two who ask for a name at once the first in the list has it.
+        // The lower account wins a contested name.
         let seq = u64::try_from(account.bits()).unwrap();
         let key = Key { seq, ..Key::MIN };
         let registers = [
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_is_here_comes_first_then_by_rank_and_by_name() {
+    fn list_is_sorted_by_presence_rank_and_name() {
         let (mut rooms, mut presence, mut aways) =
             (Rooms::default(), Presence::default(), Aways::default());
         let names = ["ann", "bob", "Cid", "dan", "eve", "abe"];
@@ -216,10 +216,10 @@ mod tests {
     }
 
     #[test]
-    fn of_a_big_room_the_first_are_told_and_all_are_counted() {
+    fn large_room_is_truncated_but_fully_counted() {
         let (mut rooms, mut presence) = (Rooms::default(), Presence::default());
         for n in 1..=300 {
-            // The later in the alphabet, the lower the account.
+            // Alphabetical order is the reverse of account order.
             let account = AccountId::new(n);
             join(&mut rooms, account, &format!("p{}", 999 - n), Rank::Member);
             if n > 100 {
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_hundred_people_all_are_told_and_of_one_more_as_many() {
+    fn list_holds_at_most_a_hundred_users() {
         for count in [100, 101] {
             let mut rooms = Rooms::default();
             for n in 1..=count {

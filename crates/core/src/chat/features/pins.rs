@@ -1,4 +1,4 @@
-//! Pins: lines of a room that its ops keep in sight of everybody.
+//! Pinned messages, which a room's moderators keep visible to everyone.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,58 +13,58 @@ use crate::types::event::{BODY_BYTES_MAX, EVENT_OVERHEAD_BYTES, Identity, Merge}
 use crate::types::id::{AccountId, Mid, RoomId};
 use crate::wire::session::Why;
 
-/// The most lines that may be pinned in a room at the same time. All of them fit the page that people are shown when
-/// they come.
+/// The maximum number of messages pinned in a room at once. All of them fit in the one page that
+/// users see on arrival.
 pub const PINS_MAX: usize = 25;
 const _: () = assert!(PINS_MAX * (BODY_BYTES_MAX + EVENT_OVERHEAD_BYTES) <= PAGE_BYTES_MAX);
-/// The most lines of a room that may ever have been pinned: those that were taken down are kept, too.
+/// The maximum number of messages ever pinned in a room. Unpinned ones stay stored.
 pub const PINS_KEPT_MAX: usize = 1000;
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = PINS;
 
-/// Pins a line of a room, or takes it down.
+/// Pins or unpins a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pin {
     /// The room.
     pub room: RoomId,
-    /// Who wrote the line.
+    /// The message's sender.
     pub author: AccountId,
-    /// The line.
+    /// The message's ID.
     pub line: Mid,
-    /// Up, or down.
+    /// Whether to pin or unpin it.
     pub place: Place,
 }
 
-/// Whether a line is pinned.
+/// Whether a message is pinned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Place {
-    /// It is.
+    /// Pinned.
     Up,
-    /// It is not, or not any more.
+    /// Not pinned.
     Down,
 }
 
-/// Asks for the pinned lines of a room. Answered by a page.
+/// Requests a room's pinned messages. Answered by a page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pins {
     /// The room.
     pub room: RoomId,
 }
 
-/// The pins of a room have changed; told to whoever watches it, and at first.
+/// A room's pin count. Sent to its subscribers initially and on each change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pinned {
     /// The room.
     pub room: RoomId,
-    /// How many lines are pinned.
+    /// The number of pinned messages.
     pub lines: u16,
 }
 
 impl Tell for Pinned {}
 
 impl Pinned {
-    /// Those of a room.
+    /// Counts a room's pins.
     pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
         Self { room, lines: u16::try_from(pinned(rooms, room).count()).unwrap_or(u16::MAX) }
     }
@@ -90,7 +90,7 @@ impl Ask for Pin {
         let line = Identity { room: self.room, account: self.author, mid: self.line };
         let is_up = match self.place {
             Place::Up => pinned.contains(&line),
-            // The named author does not matter: a line that is no longer there must come down, too.
+            // Ignore the author, so that a message that no longer exists can also be unpinned.
             Place::Down => pinned.iter().any(|held| held.mid == self.line),
         };
         if self.place == Place::Up && !is_up && pinned.len() >= PINS_MAX {
@@ -120,7 +120,7 @@ impl Ask for Pin {
     }
 }
 
-/// Whoever watches the room is told how many pins it has.
+/// Sends the new pin count to the room's subscribers.
 pub(super) fn changed(after: &mut After<'_>) {
     after.changed_for_watchers();
 }
@@ -136,7 +136,7 @@ impl Ask for Pins {
 
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.may(self.room, Deed::Read)?;
-        // Those that were taken down are gone through as well.
+        // The scan includes unpinned entries.
         let entries = turn.rooms().features(KEPT, self.room).count();
         if !turn.pay_list(entries) {
             return Ok(());
@@ -147,18 +147,18 @@ impl Ask for Pins {
     }
 }
 
-/// Why a line that is not there is not pinned.
+/// The refusal to pin a message that does not exist.
 fn missing(name: &str, turn: &Turn<'_>) -> Refusal {
     if turn.is_abreast() {
         let why =
             format!("that message is not in {name}, or has expired; pin one from its history");
         return (Why::Unknown, why);
     }
-    // The asker may have seen it at another server.
+    // The requester may have seen it on another server.
     (Why::Busy, "this server is still syncing recent changes; try again".into())
 }
 
-/// What is pinned and still kept.
+/// The pinned messages that are still retained.
 fn pinned(rooms: &Rooms, room: RoomId) -> impl Iterator<Item = Identity> + '_ {
     let floor_ms = rooms.floor_ms(room);
     rooms.features(KEPT, room).filter_map(move |(line, value, _)| {

@@ -1,4 +1,4 @@
-//! Somebody who may read in a room, and not write.
+//! Read-only (quieted) users, who can read a room but not post in it.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,20 +12,20 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{Item, Why};
 
-/// The number of its changes; each is about an account.
+/// The feature number of its registers, which are keyed by account.
 pub(crate) const KEPT: u16 = QUIET;
 
-/// The most accounts that may ever have been quiet in a room: those that may write again are kept, too.
+/// The maximum number of accounts ever made read-only in a room. Lifted restrictions stay stored.
 pub const QUIET_KEPT_MAX: usize = 10_000;
 
-/// Has somebody read only, or write again.
+/// Makes a user read-only, or lifts the restriction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quiet {
     /// The room.
     pub room: RoomId,
-    /// Whom.
+    /// The user.
     pub whom: Whom,
-    /// On: he reads only.
+    /// `On` makes the user read-only.
     pub to: Switch,
 }
 
@@ -102,7 +102,7 @@ impl Ask for Quiet {
     }
 }
 
-/// He is told whether he may write.
+/// Tells the user whether they can post.
 pub(super) fn changed(after: &mut After<'_>) {
     after.changed_for(after.whom());
 }

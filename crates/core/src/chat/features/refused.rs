@@ -1,4 +1,4 @@
-//! Why something is refused, in finer words than the code that every program knows.
+//! A more specific reason for a refusal than the code that all clients know.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,12 +6,12 @@ use super::Tell;
 use crate::types::id::RequestId;
 use crate::wire::session::Why;
 
-/// Told right before a [`Refused`](crate::wire::session::Refused) whose code says less than this.
+/// Sent right before a [`Refused`](crate::wire::session::Refused) whose code is less specific.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RefusedFor {
-    /// Which request; 0 for the session as a whole.
+    /// The request, or 0 for the whole session.
     pub request: RequestId,
-    /// Why.
+    /// The reason.
     pub why: Why,
 }
 

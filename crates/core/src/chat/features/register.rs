@@ -1,5 +1,5 @@
-//! A guest registers: he gets a name that stays his, and a password. It is the same account, with its rooms and its
-//! direct messages.
+//! Registration: a guest gets a permanent name and a password. The account, with its rooms and
+//! direct messages, stays the same.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,18 +10,19 @@ use crate::io::PasswordWork;
 use crate::types::secret::{PASSWORD_BYTES_MAX, Secret};
 use crate::wire::session::{Why, check_nick};
 
-/// The most bytes that a device's name may have.
+/// The maximum length of a device name, in bytes.
 pub const DEVICE_BYTES_MAX: usize = 100;
 
-/// Gives the asker's account a name that stays his, and a password. All other sessions end, and older tokens are worth
-/// nothing. Somebody who has registered already gives his present password, and gets another name.
+/// Gives the requester's account a permanent name and a password. All other sessions end and older
+/// tokens become invalid. An already registered user gives their current password to register a
+/// different name.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Register {
-    /// The name. The asker has it, or nobody.
+    /// The name, which must be the requester's or free.
     pub name: String,
     /// The password.
     pub password: Secret,
-    /// What to call the device on which this is asked; see [`super::devices`].
+    /// The name of the requesting device; see `devices.rs`.
     pub device: String,
 }
 
@@ -62,17 +63,17 @@ impl Ask for Register {
     }
 }
 
-/// A password, for the check of its length.
+/// A password as a text field, for the length check.
 pub(super) fn password_text(password: &Secret) -> Text<'_> {
     Text { what: "password", text: password.reveal(), max: PASSWORD_BYTES_MAX }
 }
 
-/// The same of the name of a device.
+/// A device name as a text field, for the length check.
 pub(super) fn device_text(device: &str) -> Text<'_> {
     Text { what: "device name", text: device, max: DEVICE_BYTES_MAX }
 }
 
-/// What is wrong with the name of a device.
+/// Validates a device name.
 pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     if device.is_empty() || device.contains(char::is_control) {
         let why = "the device name can't be empty or contain control characters";
@@ -81,7 +82,7 @@ pub(crate) fn check_device(device: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// He may write in more rooms, and whoever got in by an old password is out.
+/// Updates where the user can post, and ends sessions that used an old password.
 pub(super) fn changed(after: &mut After<'_>) {
     after.changed_everywhere(after.event.actor);
     after.end_old_logins();
@@ -92,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_device_has_a_name_that_can_be_shown_on_one_line() {
+    fn device_name_is_one_nonempty_line() {
         let is_good = ["bob's phone", "", "bob's\nphone"].map(|name| check_device(name).is_ok());
         assert_eq!(is_good, [true, false, false]);
     }

@@ -1,4 +1,4 @@
-//! Who may do more than talk: a room's founder, and the ops that ops make.
+//! Room roles: the founder, and moderators (ops), who can appoint other moderators.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,14 +9,14 @@ use crate::types::event::{self, Body, Rank};
 use crate::types::id::{AccountId, RequestId, RoomId};
 use crate::wire::session::{ClosedWhy, Why};
 
-/// Gives or takes op.
+/// Grants or revokes the moderator role.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Role {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
     /// The room's name.
     pub room: String,
-    /// Whose.
+    /// The user's nickname.
     pub nick: String,
     /// [`Rank::Op`] or [`Rank::Member`].
     pub rank: Rank,
@@ -46,7 +46,7 @@ impl Ask for Role {
     }
 }
 
-/// Gives somebody a rank, and everybody in the room is shown that.
+/// Sets a user's rank, with an event that the room sees.
 pub(super) fn set_rank(
     turn: &mut Turn<'_>,
     room: RoomId,
@@ -58,8 +58,8 @@ pub(super) fn set_rank(
     turn.write(RegisterKey::Role(room, account), room, &body)
 }
 
-/// He may do more there, or less, and everybody sees his rank. The owner of the cluster may look into a private room
-/// that he has left, but only while he is an op of it.
+/// Updates the user's permissions and the member list. The cluster's owner can watch a private room
+/// that they left only while they are a moderator of it.
 pub(super) fn changed(after: &mut After<'_, event::Role>) {
     let (account, by) = (after.change.account, after.change.nick.clone());
     let reason = "you left the room and are no longer its moderator".into();

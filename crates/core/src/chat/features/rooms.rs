@@ -1,4 +1,4 @@
-//! The list of rooms. What somebody sees of a room there is said in [`glimpse`].
+//! The room directory. [`glimpse`] decides how much of each room a user sees.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use crate::wire::session::{Item, RoomInfo, RoomList};
 /// Asks for the rooms. Answered by [`RoomList`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ListRooms {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
 }
 

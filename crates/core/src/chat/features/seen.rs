@@ -1,15 +1,19 @@
-//! How far somebody has read a room: one change, which replaces the one before and stays short.
+//! A user's read position in a room, stored as one compact change that replaces the previous one.
 //!
-//! What was read is a place in each log, and each run of a server begins a new log. So the change also names one line
-//! up to which everything counts as read, and leaves out logs in which nothing later was read. He has read that line,
-//! and it is older than 30 days or so far up that nothing new is counted there.
+//! The position is a sequence number per log, and every server run starts a new log. To stay small,
+//! the change also names one entry up to which everything counts as read, and omits logs with
+//! nothing read after it. The user has read that entry, and it is either more than 30 days old or
+//! too far back to affect the unread count.
 //!
-//! It is a line and not a time, so nothing that is said later counts as read, whatever the servers' clocks say.
+//! The bound is an entry and not a time, so later messages never count as read, whatever the
+//! servers' clocks say.
 //!
-//! The price is that a line which arrives more than 30 days late may not count as new for somebody who has read on. It
-//! still stands in its place, a month of talk further up, where nobody would look for it.
+//! The cost is that a message arriving more than 30 days late may not count as unread for a user
+//! who has read past it. It still appears in its position, a month back in the history, where
+//! nobody would look for it.
 //!
-//! Clients say by `mark.rs` what they have shown. It is written a while later: see `chat/marks.rs`.
+//! Clients report what they displayed with `mark_read.rs`. It is persisted later: see
+//! `chat/read_markers.rs`.
 
 use std::collections::BTreeMap;
 
@@ -23,20 +27,21 @@ use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = READ;
 
-/// How late a line may come and still be new to whoever has read on.
+/// How late a message can arrive and still be unread for a user who has read past it.
 pub(crate) const LATE_MS: u64 = 30 * 24 * 60 * 60 * 1000;
-/// The most logs named for a room. Beyond that, those whose last read lines are the oldest are forgotten.
+/// The maximum number of logs tracked per room. Beyond it, those with the oldest read entries are
+/// dropped.
 pub(crate) const LOGS_MAX: usize = 256;
 
-/// See the module.
+/// What an account has read in one room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Seen {
-    /// Everything up to this line counts as read.
+    /// Everything up to this key counts as read.
     since: Key,
-    /// How much of each log was read, and the stamp of the last line of that.
+    /// The sequence number and timestamp of the last entry read in each log.
     logs: BTreeMap<Log, (u64, Hlc)>,
 }
 
@@ -46,19 +51,20 @@ impl Default for Seen {
     }
 }
 
-/// The last line that was read of a log.
+/// The key of the last entry read in a log.
 const fn last_of(log: Log, (seq, hlc): (u64, Hlc)) -> Key {
     Key { hlc, origin: log.origin, seq }
 }
 
 impl Seen {
-    /// What is kept of an account in a room.
+    /// The stored state of an account in a room.
     pub(crate) fn of(rooms: &Rooms, room: RoomId, account: AccountId) -> Self {
         let kept = rooms.feature(KEPT, room, account.bits());
         kept.and_then(|(value, _)| postcard::from_bytes(value).ok()).unwrap_or_default()
     }
 
-    /// The same with the marks from before there were changes. They count for ever, and are not written again.
+    /// The stored state, merged with marks from before changes existed. Those stay valid and are
+    /// not rewritten.
     pub(crate) fn known(rooms: &Rooms, room: RoomId, account: AccountId) -> Self {
         let mut known = Self::of(rooms, room, account);
         if let Some(Register::Mark { seen }) = rooms.register(&RegisterKey::Mark(room, account)) {
@@ -67,7 +73,7 @@ impl Seen {
         known
     }
 
-    /// What an event says of an account, if it is of this feature.
+    /// Decodes the account and state from an event of this feature.
     pub(crate) fn said(event: &Event) -> Option<(AccountId, Self)> {
         let change = event.change().filter(|change| change.feature == KEPT)?;
         Some((AccountId::new(change.about), postcard::from_bytes(&change.value).ok()?))
@@ -78,23 +84,23 @@ impl Seen {
         *held = read.max(*held);
     }
 
-    /// A line was read.
+    /// Records an entry as read.
     pub(crate) fn add(&mut self, line: Key) {
         self.raise(line.event().log, (line.seq, line.hlc));
     }
 
-    /// Everything up to that line counts as read.
+    /// Marks everything up to this key as read.
     pub(crate) fn settle(&mut self, line: Key) {
         self.since = line.max(self.since);
     }
 
-    /// Takes in what was read besides.
+    /// Merges another state into this one.
     pub(crate) fn join(&mut self, other: &Self) {
         self.settle(other.since);
         other.logs.iter().for_each(|(log, read)| self.raise(*log, *read));
     }
 
-    /// What of this is new to somebody who knows `known`.
+    /// The part of this state that `known` does not cover.
     pub(crate) fn besides(&self, known: &Self) -> Self {
         let mut news = Self { since: self.since, ..Self::default() };
         for (log, read) in &self.logs {
@@ -106,7 +112,7 @@ impl Seen {
         news
     }
 
-    /// Leaves out what need not be named, so that it fits an event.
+    /// Drops redundant logs, so that the state fits in an event.
     pub(crate) fn shorten(&mut self) {
         let since = self.since;
         self.logs.retain(|log, read| last_of(*log, *read) > since);
@@ -117,27 +123,27 @@ impl Seen {
         }
     }
 
-    /// How many logs it names.
+    /// The number of logs tracked.
     pub(crate) fn len(&self) -> usize {
         self.logs.len()
     }
 
-    /// Whether it names none: there is no news in it.
+    /// Whether it tracks no logs, and so carries nothing new.
     pub(crate) fn is_empty(&self) -> bool {
         self.logs.is_empty()
     }
 
-    /// Everything up to this place counts as read.
+    /// The key up to which everything counts as read.
     pub(crate) const fn since(&self) -> Key {
         self.since
     }
 
-    /// What was read besides.
+    /// What was read beyond that key.
     pub(crate) fn read(&self) -> Vector {
         self.logs.iter().map(|(log, (upto, _))| (*log, *upto)).collect()
     }
 
-    /// The change that says this of an account.
+    /// The change that stores this state for an account.
     pub(crate) fn change(&self, account: AccountId) -> Change {
         let value = crate::types::written(self);
         let (nick, about) = (String::new(), account.bits());
@@ -151,7 +157,7 @@ mod tests {
     use crate::types::event::BODY_BYTES_MAX;
     use crate::types::id::Origin;
 
-    /// The line of that number in a log, said in that millisecond.
+    /// The key with this log, sequence number and millisecond.
     fn line(log: u128, seq: u64, ms: u64) -> Key {
         Key { hlc: Hlc::at_ms(ms), origin: Origin::new(log), seq }
     }
@@ -163,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_is_named_until_all_that_was_read_of_it_stands_above_a_line_that_was() {
+    fn log_is_dropped_once_covered_by_read_bound() {
         let mut all = seen([line(1, 7, 50), line(2, 8, 60), line(1, 6, 40)]);
         all.settle(line(1, 7, 49));
         all.shorten();
@@ -175,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn news_is_what_is_neither_named_nor_stands_above_what_is_read() {
+    fn difference_omits_tracked_and_covered_entries() {
         let mut known = seen([line(1, 7, 70)]);
         known.settle(line(3, 3, 30));
         let all = seen([line(1, 7, 70), line(2, 2, 20), line(3, 3, 30), line(4, 4, 40)]);
@@ -185,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn of_too_many_logs_those_stay_whose_lines_are_the_newest_and_all_fit_an_event() {
+    fn compaction_keeps_newest_logs_and_fits_an_event() {
         let many = LOGS_MAX as u128;
         let newest: Vec<Key> = (0..many).map(|log| line(log, u64::MAX, 1 << 47)).collect();
         let mut all = seen([line(u128::MAX, 7, 20)]);

@@ -1,4 +1,4 @@
-//! The servers of the cluster as this one sees them, for whoever follows his account.
+//! The cluster's servers as this one sees them, sent to sessions that follow their account.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,17 +6,17 @@ use super::Tell;
 use crate::config::Members;
 use crate::types::id::Slot;
 
-/// All servers, told at first and when one comes or goes.
+/// All servers. Sent initially and whenever one connects or disconnects.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Servers {
-    /// By name.
+    /// Sorted by name.
     pub servers: Vec<Seen>,
 }
 
 impl Tell for Servers {}
 
 impl Servers {
-    /// As they are now, while these are not linked.
+    /// Builds the list, given the unreachable servers.
     pub(crate) fn of(members: &Members, away: &[Slot]) -> Self {
         let names = members.all.iter().map(|server| server.name.clone());
         let mut servers: Vec<Seen> =
@@ -31,6 +31,6 @@ impl Servers {
 pub struct Seen {
     /// Its name.
     pub name: Slot,
-    /// Whether it is linked, or is the one that tells.
+    /// Whether it is linked, or is the sender itself.
     pub is_up: bool,
 }

@@ -1,4 +1,5 @@
-//! What an account does not want to hear, and what it does: kept with it, so that each device knows.
+//! Notification settings: muted rooms, ignored users and highlight words. They are stored with the
+//! account and shared by its devices.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,33 +12,34 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::{first_sixteen, written};
 use crate::wire::session::Why;
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = SETTINGS;
 
-/// The most settings that one account may have.
+/// The maximum number of active settings per account.
 pub const SETTINGS_MAX: usize = 1000;
-/// The same, including those taken back. These are kept, or an older change that comes late would bring them back.
+/// The maximum including disabled settings. Those stay stored, or a delayed older change would
+/// enable them again.
 const SETTINGS_KEPT_MAX: usize = 10_000;
-/// The most bytes that a word which highlights may have.
+/// The maximum length of a highlight word, in bytes.
 pub const WORD_BYTES_MAX: usize = 100;
 
-/// Makes a setting, or takes it back.
+/// Enables or disables a setting.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Set {
-    /// Which.
+    /// The setting.
     pub what: Setting,
-    /// Made or taken back.
+    /// Its new state.
     pub to: Switch,
 }
 
 /// A setting.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Setting {
-    /// Lines in this room call the account only if they name it.
+    /// Messages in this room notify the account only if they mention it.
     Muted(RoomId),
-    /// Nothing is shown of what this account says.
+    /// Messages from this account are hidden.
     Ignored(AccountId),
-    /// A line with this word calls the account, as a line with its name does.
+    /// A message with this word notifies the account like a mention.
     Word(String),
 }
 
@@ -45,17 +47,17 @@ impl Feature for Set {
     const EFFECT: Effect = Effect::Changes;
 }
 
-/// All settings of the account; told to whoever follows it, and again when they change.
+/// All of an account's settings. Sent to its followers initially and on each change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct Settings {
-    /// Those that are made.
+    /// The enabled settings.
     pub settings: Vec<Setting>,
 }
 
 impl Tell for Settings {}
 
 impl Settings {
-    /// Those of an account.
+    /// Reads an account's settings.
     pub(crate) fn of(rooms: &Rooms, account: AccountId) -> Self {
         let made = |value: &[u8]| match postcard::from_bytes::<(Setting, Switch)>(value) {
             Ok((setting, Switch::On)) => Some(setting),
@@ -68,7 +70,7 @@ impl Settings {
     }
 }
 
-/// Whether somebody wants to hear nothing of somebody else.
+/// Whether one user ignores another.
 pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bool {
     let kept = rooms.feature(KEPT, RoomId::own(account), Setting::Ignored(other).about());
     let to = kept.and_then(|(value, _)| postcard::from_bytes::<(Setting, Switch)>(value).ok());
@@ -76,7 +78,7 @@ pub(crate) fn ignores(rooms: &Rooms, account: AccountId, other: AccountId) -> bo
 }
 
 impl Setting {
-    /// The name it is kept under: half of a hash, which is short for all of them.
+    /// Its register's subkey: half a hash, so that it is short for every setting.
     fn about(&self) -> u128 {
         first_sixteen(&blake3::hash(&written(self)))
     }
@@ -127,7 +129,7 @@ impl Ask for Set {
     }
 }
 
-/// Each of his devices is told, and what is new to him is counted by his settings.
+/// Updates the user's devices, and recomputes unread counts with the new settings.
 pub(super) fn changed(after: &mut After<'_>) {
     after.changed_what_is_new();
     after.changed_for_own_devices();

@@ -1,5 +1,5 @@
-//! Shutting an account out of the cluster: its sessions end when that arrives at their server, and it attaches to none.
-//! What it said stays.
+//! Suspending an account. Its sessions end as each server receives the change, and it cannot
+//! attach. Its messages remain.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,28 +12,28 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::wire::session::{TOPIC_BYTES_MAX, Why};
 
-/// The number of its changes.
+/// The feature number of its registers.
 pub(crate) const KEPT: u16 = SUSPENDED;
 
-/// The most suspensions that a cluster keeps, including those that are over.
+/// The maximum number of stored suspensions, including ended ones.
 const SUSPENDED_KEPT_MAX: usize = 100_000;
 const HOUR_MS: u64 = 3_600_000;
 
-/// Suspends an account, or ends that.
+/// Suspends an account, or ends its suspension.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Suspend {
-    /// Whom.
+    /// The account.
     pub account: AccountId,
     /// For how long.
     pub term: Term,
-    /// Why: he is told. May be empty.
+    /// The reason, which is shown to the user and may be empty.
     pub reason: String,
 }
 
-/// For how long somebody is suspended.
+/// The duration of a suspension.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Term {
-    /// No longer.
+    /// The suspension is lifted.
     Over,
     /// Until this time, in unix milliseconds.
     Until(u64),
@@ -45,7 +45,7 @@ impl Feature for Suspend {
     const EFFECT: Effect = Effect::Changes;
 }
 
-/// Why somebody is suspended now, in words for him; `None` if he is not. The owner never is.
+/// The message for a currently suspended user, or `None` if not suspended. The owner never is.
 pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Option<String> {
     let (value, _) = rooms.feature(KEPT, RoomId::cluster(), account.bits())?;
     let (term, reason): (Term, String) = postcard::from_bytes(value).ok()?;
@@ -61,7 +61,7 @@ pub(crate) fn suspension(rooms: &Rooms, now_ms: u64, account: AccountId) -> Opti
     Some(format!("your account is suspended{until}{reason}"))
 }
 
-/// This many milliseconds in words; `None` if they are over.
+/// Formats a remaining time, or returns `None` if it is zero.
 fn span(ms: u64) -> Option<String> {
     let hours = ms.div_ceil(HOUR_MS);
     match hours {
@@ -105,7 +105,7 @@ impl Ask for Suspend {
     }
 }
 
-/// His sessions end.
+/// Ends the user's sessions.
 pub(super) fn changed(after: &mut After<'_>) {
     let account = after.whom();
     if let Some(why) = suspension(after.rooms(), after.clock_ms(), account) {
@@ -121,14 +121,14 @@ mod tests {
     use crate::types::time::Key;
 
     #[test]
-    fn the_time_that_is_left_is_told_in_hours_and_then_in_days() {
+    fn remaining_time_is_shown_in_hours_then_days() {
         let told = [0, 1, HOUR_MS, HOUR_MS + 1, 47 * HOUR_MS, 47 * HOUR_MS + 1, 72 * HOUR_MS];
         let told = told.map(|ms| span(ms).unwrap_or_default());
         assert_eq!(told, ["", "an hour", "an hour", "2 hours", "47 hours", "2 days", "3 days"]);
     }
 
     #[test]
-    fn whoever_owns_the_cluster_is_not_shut_out_though_somebody_suspended_him() {
+    fn owner_is_never_suspended() {
         let (mut rooms, ann) = (Rooms::default(), AccountId::new(1));
         let mut is_out_after = |feature, about, value: Vec<u8>| {
             let value = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: ann };

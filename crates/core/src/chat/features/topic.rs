@@ -1,4 +1,4 @@
-//! The topic of a room: one line that everybody in it reads.
+//! A room's topic.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +12,7 @@ use crate::wire::session::{Item, Line, TOPIC_BYTES_MAX, TopicIs};
 /// Asks for (`None`) or sets the topic. Answered by [`TopicIs`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Topic {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
     /// The room's name.
     pub room: String,
@@ -20,8 +20,8 @@ pub struct Topic {
     pub text: Option<String>,
 }
 
-/// Asks for the line that set the topic of a room, since only that says who did and when. Answered by a page: see
-/// [`Self::read`].
+/// Requests the event that set a room's topic, which alone records who set it and when. Answered by
+/// a page: see [`Self::read`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TopicLine {
     /// The room.
@@ -33,8 +33,8 @@ impl Feature for TopicLine {
 }
 
 impl TopicLine {
-    /// Who set that topic, and when in unix milliseconds, by the page that was the answer. `None` if that was
-    /// another one.
+    /// Extracts who set this topic and when, in Unix milliseconds, from the response. Returns
+    /// `None` if it is about another topic.
     pub fn read(page: &[Line], topic: &str) -> Option<(String, u64)> {
         let event = &page.last()?.event;
         match event.body()? {
@@ -56,7 +56,7 @@ impl Ask for TopicLine {
     fn carry_out(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
         turn.may(self.room, Deed::Read)?;
         match turn.rooms().winner(&RegisterKey::Topic(self.room)) {
-            // No timeline has it, for it is no message.
+            // It is not a message, so it is in no timeline.
             Some(set) => turn.read_event(self.room, set),
             None => turn.read_lines(self.room, Vec::new()),
         }
@@ -91,7 +91,7 @@ impl Ask for Topic {
     }
 
     fn answer_again(&self, turn: &mut Turn<'_>) -> Result<(), Refusal> {
-        // With the topic that stands: somebody may have set another one since.
+        // Answer with the current topic, which someone may have changed since.
         Self { text: None, ..self.clone() }.carry_out(turn)
     }
 }
@@ -106,7 +106,7 @@ mod tests {
     use crate::types::time::Hlc;
 
     #[test]
-    fn the_line_that_set_a_topic_says_who_did_and_when_while_that_one_stands() {
+    fn topic_event_gives_author_and_time_of_current_topic() {
         let body = Body::Topic(event::Topic { nick: "ann".into(), text: "milk".into() });
         let set = Event {
             seq: 1,

@@ -1,4 +1,4 @@
-//! Who takes part in a room, and who goes by a name.
+//! Lists a room's participants, or looks up a user by name.
 
 use std::collections::BTreeSet;
 
@@ -10,12 +10,12 @@ use crate::types::event::Rank;
 use crate::types::id::{AccountId, RequestId};
 use crate::wire::session::{Item, NICK_CHARS_MAX, Participant, Participants, id_and_name};
 
-/// Asks who takes part. Answered by [`Participants`].
+/// Requests the participants. Answered by [`Participants`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Who {
-    /// Carried back by the answer.
+    /// Echoed in the response.
     pub request: RequestId,
-    /// The room's name; or `@` and a nick, or an account: who that is.
+    /// The room's name, or `@` and a nickname or account to look up one user.
     pub room: String,
 }
 
@@ -64,10 +64,10 @@ impl Ask for Who {
 }
 
 impl Who {
-    /// Whose a name is now, or by which name an account goes: names change hands.
+    /// Looks up a name's current holder or an account's current name, since names change hands.
     fn who_is(&self, turn: &mut Turn<'_>, typed: &str) -> Result<(), Refusal> {
         let whom = match typed.parse() {
-            // No nick is as long as an account with its hyphens.
+            // No nickname is as long as a hyphenated account ID.
             Ok(account) if typed.len() > NICK_CHARS_MAX => Whom::Account(account),
             _ => Whom::Nick(typed.to_owned()),
         };

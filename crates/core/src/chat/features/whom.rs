@@ -1,4 +1,4 @@
-//! Whom a request is about.
+//! Identifies the user that a request is about.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,17 +6,17 @@ use super::{Refusal, Text, Turn};
 use crate::types::id::AccountId;
 use crate::wire::session::Why;
 
-/// Somebody, as a person types him or as a program knows him.
+/// A user, by nickname as typed or by account ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Whom {
-    /// Who goes by that name now.
+    /// The current holder of this name.
     Nick(String),
     /// That account, whatever its name is.
     Account(AccountId),
 }
 
 impl Whom {
-    /// His name, to be looked at before it is kept.
+    /// The nickname as a text field, for validation.
     pub(super) fn text(&self) -> Option<Text<'_>> {
         match self {
             Self::Nick(nick) => Some(Text::name(nick)),
@@ -24,7 +24,7 @@ impl Whom {
         }
     }
 
-    /// Who that is.
+    /// Resolves it to an account.
     pub(super) fn find(&self, turn: &Turn<'_>) -> Result<AccountId, Refusal> {
         match self {
             Self::Nick(nick) => turn.person(nick),

@@ -1,4 +1,4 @@
-//! What is held of marks, for how long, and in which words it is told.
+//! Tests of buffering, broadcasting and writing read markers.
 
 use super::*;
 use crate::chat::features::SINCE;
@@ -12,7 +12,8 @@ use crate::types::rng::Rng;
 const ANN: Whose = (AccountId::new(1), RoomId::new(7));
 const NOW: Now = Now { time: Time::from_micros(0), wall_ms: WALL_MS };
 
-/// Up to the line of that number, which was said that many milliseconds after the beginning.
+/// A read state up to the entry with this sequence number, sent that many milliseconds after the
+/// epoch.
 fn read(seq: u64) -> Seen {
     let mut read = Seen::default();
     read.add(Key { hlc: Hlc::at_ms(seq), origin: Origin::new(1), seq });
@@ -24,7 +25,7 @@ fn at(seconds: u64) -> Time {
 }
 
 #[test]
-fn what_is_not_written_yet_keeps_its_time_whatever_is_read_until_then() {
+fn further_reading_does_not_postpone_write() {
     let mut marks = Marks::default();
     assert!(marks.hold(ANN, &read(1), State::Written, at(600)));
     marks.write_soon();
@@ -41,7 +42,7 @@ fn what_is_not_written_yet_keeps_its_time_whatever_is_read_until_then() {
     assert_eq!(marks.next_deadline(), Some(at(0)));
 }
 
-/// Of so many accounts something is held.
+/// A buffer with markers for this many accounts.
 fn of(accounts: usize) -> Marks {
     let mut marks = Marks::default();
     for account in 1..=accounts as u128 {
@@ -52,7 +53,7 @@ fn of(accounts: usize) -> Marks {
 }
 
 #[test]
-fn it_is_written_after_half_an_hour_or_soon_if_much_is_held_or_no_other_server_is_there() {
+fn write_waits_half_an_hour_unless_buffer_is_large_or_server_alone() {
     let config = kit::config(2, 2);
     let mut node = Node::new(config, &Loaded::default(), SINCE, Rng::new(1), NOW);
     assert_eq!(of(0).write_at(&node, NOW), at(62));
@@ -62,7 +63,7 @@ fn it_is_written_after_half_an_hour_or_soon_if_much_is_held_or_no_other_server_i
 }
 
 #[test]
-fn beside_a_server_of_the_first_release_alone_it_is_written_soon_as_beside_none() {
+fn write_is_early_with_only_first_release_peers() {
     let mut node = Node::new(kit::config(2, 2), &Loaded::default(), SINCE, Rng::new(1), NOW);
     let mut peer = Peer { minor: CHANGES_FROM - 1, ..kit::peer(1) };
     node.links.insert(LinkId(1), peer.clone());
@@ -73,7 +74,7 @@ fn beside_a_server_of_the_first_release_alone_it_is_written_soon_as_beside_none(
 }
 
 #[test]
-fn marks_held_are_bounded_and_those_that_are_there_go_on() {
+fn full_buffer_still_updates_existing_markers() {
     let mut marks = of(HELD_MAX);
     let somebody = (AccountId::new(0), ANN.1);
     assert!(!marks.hold(somebody, &read(1), State::Told, at(1)));
@@ -81,7 +82,7 @@ fn marks_held_are_bounded_and_those_that_are_there_go_on() {
     marks.assert_invariants();
 }
 
-/// A server without others, which has nothing on its disk.
+/// A single server with an empty disk.
 fn alone() -> (Chat, Node) {
     let config = kit::config(1, 1);
     let chat = Chat::new(&config, &Loaded::default(), NOW);
@@ -89,7 +90,7 @@ fn alone() -> (Chat, Node) {
 }
 
 #[test]
-fn a_mark_for_which_there_is_no_room_is_written_at_once_unless_no_writes_are_taken() {
+fn overflowing_marker_is_written_immediately_if_writable() {
     let (mut chat, mut node) = alone();
     chat.marks = of(HELD_MAX);
     let (somebody, line) = ((AccountId::new(0), ANN.1), Key { seq: 1, ..Key::MIN });
@@ -102,7 +103,7 @@ fn a_mark_for_which_there_is_no_room_is_written_at_once_unless_no_writes_are_tak
 }
 
 #[test]
-fn while_no_writes_are_taken_that_is_looked_at_once_a_second_and_not_for_each_mark() {
+fn refused_writes_are_retried_once_a_second() {
     let (mut chat, mut node) = alone();
     chat.marks = of(2);
     let due = chat.marks.ends.clone();
@@ -116,7 +117,7 @@ fn while_no_writes_are_taken_that_is_looked_at_once_a_second_and_not_for_each_ma
 }
 
 #[test]
-fn a_mark_is_written_once_and_forgotten_ten_minutes_later() {
+fn marker_is_written_once_and_dropped_after_ten_minutes() {
     let (mut chat, mut node) = alone();
     chat.marks = of(1);
     let mut written = |seconds| {
@@ -128,7 +129,7 @@ fn a_mark_is_written_once_and_forgotten_ten_minutes_later() {
 }
 
 #[test]
-fn the_other_servers_are_told_once_what_somebody_has_read() {
+fn marker_is_broadcast_once() {
     let (mut chat, mut node) = alone();
     let line = Key { seq: 1, ..Key::MIN };
     let told = [(); 2].map(|()| {
@@ -139,7 +140,7 @@ fn the_other_servers_are_told_once_what_somebody_has_read() {
 }
 
 #[test]
-fn what_is_on_the_disk_is_held_no_longer_and_the_rest_waits_anew() {
+fn persisted_part_is_dropped_and_rest_waits_again() {
     let mut rooms = Rooms::default();
     let on_disk = Register::Mark { seen: read(1).read() };
     rooms.write_for_tests(RegisterKey::Mark(ANN.1, ANN.0), on_disk);
@@ -159,7 +160,7 @@ fn what_is_on_the_disk_is_held_no_longer_and_the_rest_waits_anew() {
 }
 
 #[test]
-fn a_mark_waits_for_the_lines_of_its_room_alone() {
+fn deferred_marker_waits_only_for_its_room() {
     let mut marks = Marks::default();
     let key = |seq| Key { hlc: Hlc::from_bits(seq), origin: Origin::new(1), seq };
     for (room, account, seq) in [(7, 1, 5), (7, 1, 4), (7, 2, 6), (8, 1, 9)] {
@@ -172,7 +173,7 @@ fn a_mark_waits_for_the_lines_of_its_room_alone() {
 }
 
 #[test]
-fn marks_that_wait_for_lines_are_bounded_and_those_that_are_there_go_on() {
+fn deferred_markers_are_bounded_but_updatable() {
     let mut marks = Marks::default();
     let account = |n: usize| AccountId::new(n as u128);
     let key = |seq| Key { hlc: Hlc::from_bits(seq), origin: Origin::new(1), seq };
@@ -187,7 +188,7 @@ fn marks_that_wait_for_lines_are_bounded_and_those_that_are_there_go_on() {
 
 #[test]
 #[should_panic(expected = "each mark held has its end")]
-fn a_mark_that_is_held_for_ever_breaks_a_rule() {
+fn marker_without_deadline_violates_invariant() {
     let mut marks = Marks::default();
     marks.hold(ANN, &read(1), State::Told, at(60));
     marks.ends.clear();

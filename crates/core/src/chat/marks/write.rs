@@ -1,7 +1,7 @@
-//! What accounts have read of rooms, on its way to the disk.
+//! Persists read markers.
 //!
-//! It is written as a change that takes the place of the one before: see `features/seen.rs`. While a program of the
-//! first release may open this disk again, it is written as a mark that this one knows.
+//! A marker is written as a change that replaces the previous one: see `read_state.rs`. While a
+//! first-release server may still reopen this disk, it is written as a legacy mark instead.
 
 use super::{Seen, State, WRITE_SOON, Whose, in_turn};
 use crate::chat::Chat;
@@ -14,15 +14,17 @@ use crate::types::event::{Body, Event, Mark};
 use crate::types::id::Mid;
 use crate::types::time::{Hlc, Now};
 
-/// The name of all marks. Nobody repeats one under its name, so it holds no time, and no disk keeps it.
+/// The ID shared by all markers. They are never retried by ID, so it contains no time and is not
+/// indexed on disk.
 const NAME: Mid = Mid::new(0x7265_6164);
 
-/// Writes how far an account has read a room.
+/// Writes an account's read position in a room.
 pub(super) fn write(node: &mut Node, now: Now, rooms: &Rooms, (account, room): Whose, read: &Seen) {
     let about = (room, account, NAME);
     let before = rooms.winner(&RegisterKey::Feature(seen::KEPT, room, account.bits()));
     let before = before.map_or_else(Hlc::default, |key| key.hlc);
-    // No change can replace one that a clock far ahead has written, but a mark counts beside it.
+    // A change cannot replace one from a clock that is far ahead, but a legacy mark counts
+    // alongside it.
     let written = if node.uses_changes() && node.clock.reaches(now, before) {
         let mut all = Seen::of(rooms, room, account);
         all.join(read);
@@ -37,8 +39,8 @@ pub(super) fn write(node: &mut Node, now: Now, rooms: &Rooms, (account, room): W
 }
 
 impl Chat {
-    /// If an event says how far an account has read a room, returns that together with what is kept of it before the
-    /// event counts.
+    /// If an event is a read marker, returns it merged with the stored state from before the event
+    /// is applied.
     pub(crate) fn read_with(&self, event: &Event) -> Option<(Whose, Seen)> {
         let (account, said) = Seen::said(event)?;
         let mut all = Seen::of(&self.rooms, event.room, account);
@@ -47,11 +49,11 @@ impl Chat {
         Some(((account, event.room), all))
     }
 
-    /// If two changes say how far an account has read a room, only one counts. If two servers wrote without having
-    /// heard of each other, the other change may hold something more, even days of reading during a cut. That is held
-    /// here and written again soon.
+    /// Of two concurrent read-state changes only one wins, but the loser may hold more, even days
+    /// of reading during a partition. That difference is buffered and written again soon.
     ///
-    /// Every server that has both changes finds this out by itself, whichever came first, so nobody has to be told.
+    /// Every server with both changes detects this itself, in either order, so nothing needs to be
+    /// broadcast.
     pub(crate) fn keep_read(&mut self, node: &Node, now: Now, (whose, all): (Whose, Seen)) {
         self.mark_written(node, now, whose);
         let lost = all.besides(&Seen::known(&self.rooms, whose.1, whose.0));
@@ -60,7 +62,7 @@ impl Chat {
         }
     }
 
-    /// What an account has read of a room is on the disk.
+    /// Handles a marker that has reached the disk.
     pub(crate) fn mark_written(&mut self, node: &Node, now: Now, whose: Whose) {
         let at = self.marks.write_at(node, now);
         self.marks.written(&self.rooms, whose, at);

@@ -1,21 +1,23 @@
-//! The places of all servers by room, so that looking at one room costs no more than its people.
+//! The presence entries of all servers by room, so that a query costs only as much as the room has
+//! users.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Place;
 use crate::types::id::{AccountId, RoomId};
 
-/// See the module.
+/// Presence entries by room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Index {
-    /// How many servers tell of each place, this one included. Under `None` stands whoever is attached.
+    /// How many servers, including this one, report each entry. The key `None` lists attached
+    /// accounts.
     tellers: BTreeMap<Option<RoomId>, BTreeMap<AccountId, usize>>,
-    /// Places with a first or a last teller since they were taken.
+    /// Entries that gained their first or lost their last reporter since they were last taken.
     moved: BTreeSet<Place>,
 }
 
 impl Index {
-    /// One more server tells of a place.
+    /// Counts one more server that reports an entry.
     pub(super) fn add(&mut self, place: Place) {
         let (account, room) = place;
         let tellers = self.tellers.entry(room).or_default().entry(account).or_insert(0);
@@ -25,7 +27,7 @@ impl Index {
         }
     }
 
-    /// One less does.
+    /// Counts one server fewer.
     pub(super) fn remove(&mut self, place: Place) {
         let (account, room) = place;
         let Some(accounts) = self.tellers.get_mut(&room) else { return };
@@ -62,7 +64,7 @@ impl Index {
         std::mem::take(&mut self.moved)
     }
 
-    /// Panics unless these are the places, each as often as it is told.
+    /// Panics unless the index holds exactly these entries, with the same multiplicity.
     pub(super) fn assert_is(&self, places: impl Iterator<Item = Place>) {
         let mut counted = Self::default();
         places.for_each(|place| counted.add(place));

@@ -1,4 +1,4 @@
-//! Who is where, by what others are told and what is shown.
+//! Tests of presence: what is broadcast and what is shown.
 
 use proptest::prelude::*;
 
@@ -19,7 +19,7 @@ fn here(place: Place) -> PresenceUpdate {
 }
 
 #[test]
-fn somebody_who_came_back_elsewhere_is_not_shown_at_the_server_that_died() {
+fn reconnected_user_is_not_shown_on_dead_server() {
     let place = (PAT, Some(RoomId::public("lobby")));
     let mut presence = Presence::default();
     for (n, name) in ["s2", "s3"].into_iter().enumerate() {
@@ -42,7 +42,7 @@ fn somebody_who_came_back_elsewhere_is_not_shown_at_the_server_that_died() {
 }
 
 #[test]
-fn whoever_moved_before_his_connection_was_missed_does_not_linger() {
+fn user_who_already_moved_does_not_linger() {
     let place = (PAT, None);
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(2));
@@ -62,7 +62,7 @@ fn update(full: bool, here: &[Place], gone: &[Place]) -> PresenceUpdate {
 }
 
 #[test]
-fn a_place_is_told_with_its_first_session_and_its_last() {
+fn entry_is_broadcast_on_first_and_last_session() {
     let mut presence = Presence::default();
     let place = (PAT, Some(ROOM));
     assert_eq!(presence.changes(), []);
@@ -82,7 +82,7 @@ fn a_place_is_told_with_its_first_session_and_its_last() {
 }
 
 #[test]
-fn a_lost_connection_shows_until_its_grace_is_over_or_it_is_back() {
+fn lost_connection_lingers_until_grace_ends_or_reconnect() {
     let mut presence = Presence::default();
     let place = (PAT, None);
     presence.enter(PAT, None);
@@ -91,7 +91,7 @@ fn a_lost_connection_shows_until_its_grace_is_over_or_it_is_back() {
     assert_eq!(presence.next_deadline(GRACE), Some(at(30).time));
     presence.expire(at(29), GRACE);
     assert_eq!((presence.changes(), presence.places()), (vec![], 1));
-    // Back, and lost again: later.
+    // Reconnecting and losing the connection again extends the deadline.
     presence.enter(PAT, None);
     assert_eq!((presence.changes(), presence.places()), (vec![], 1));
     presence.leave(PAT, None, Some(at(40).time));
@@ -107,7 +107,7 @@ fn a_lost_connection_shows_until_its_grace_is_over_or_it_is_back() {
 
 #[test]
 #[should_panic(expected = "who is here is who has a session")]
-fn somebody_told_without_a_session_breaks_a_rule() {
+fn entry_without_session_violates_invariant() {
     let mut presence = Presence::default();
     presence.enter(PAT, None);
     presence.assert_invariants(std::iter::empty());
@@ -115,14 +115,14 @@ fn somebody_told_without_a_session_breaks_a_rule() {
 
 #[test]
 #[should_panic(expected = "a room knows who has it open")]
-fn somebody_in_a_room_of_whom_no_server_tells_breaks_a_rule() {
+fn index_entry_without_reporter_violates_invariant() {
     let mut presence = Presence::default();
     presence.index.add((PAT, Some(ROOM)));
     presence.assert_invariants(std::iter::empty());
 }
 
 #[test]
-fn what_an_older_run_of_a_server_told_is_void_and_what_the_same_told_stays() {
+fn restart_drops_entries_and_reconnect_keeps_them() {
     let mut presence = Presence::default();
     let place = (PAT, Some(ROOM));
     presence.told(&slot("s2"), here(place));
@@ -137,7 +137,7 @@ fn what_an_older_run_of_a_server_told_is_void_and_what_the_same_told_stays() {
 }
 
 #[test]
-fn a_server_that_stays_away_is_forgotten_after_the_grace() {
+fn unreachable_server_is_forgotten_after_grace() {
     let mut presence = Presence::default();
     for name in ["s2", "s3"] {
         presence.link_up(&slot(name), Origin::new(1));
@@ -158,7 +158,7 @@ fn in_room(presence: &Presence, room: RoomId) -> Vec<AccountId> {
 }
 
 #[test]
-fn a_full_telling_replaces_and_another_adds_and_removes() {
+fn full_update_replaces_and_delta_adds_and_removes() {
     let mut presence = Presence::default();
     let (one, two) = ((PAT, Some(ROOM)), (EVE, Some(ROOM)));
     presence.link_up(&slot("s2"), Origin::new(1));
@@ -173,7 +173,7 @@ fn a_full_telling_replaces_and_another_adds_and_removes() {
 }
 
 #[test]
-fn of_one_server_so_many_places_are_kept_and_no_more() {
+fn entries_per_server_are_bounded() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     let place = |n: u128| (AccountId::new(n), None);
@@ -185,7 +185,7 @@ fn of_one_server_so_many_places_are_kept_and_no_more() {
 }
 
 #[test]
-fn a_room_is_counted_by_everybody_who_has_it_open_anywhere_and_is_not_known() {
+fn room_counts_cover_all_servers_and_skip_known_users() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     let other = RoomId::new(2);
@@ -203,7 +203,7 @@ fn a_room_is_counted_by_everybody_who_has_it_open_anywhere_and_is_not_known() {
 }
 
 #[test]
-fn many_places_are_told_in_frames_of_bounded_length() {
+fn large_updates_are_split_into_bounded_frames() {
     let many: Vec<Place> = (0..PLACES_MAX as u128 + 1).map(|n| (AccountId::new(n), None)).collect();
     let lengths = |here: &[Place], gone: &[Place], full| -> Vec<(bool, usize, usize)> {
         let updates = updates(here, gone, full);
@@ -215,7 +215,7 @@ fn many_places_are_told_in_frames_of_bounded_length() {
     assert_eq!(lengths(&[], &many, false), [(false, 0, PLACES_MAX), (false, 0, 1)]);
 }
 
-/// Who is where, by what happened to it, and the sessions that this server should have.
+/// The presence state under test, and the sessions that this server should have.
 #[derive(Default)]
 struct Model {
     presence: Presence,
@@ -224,7 +224,7 @@ struct Model {
 }
 
 impl Model {
-    /// Does one of the things that can happen, to one of a few places and servers.
+    /// Applies one possible event to one of a few entries and servers.
     fn step(&mut self, (what, who, room, server): (u8, u128, u128, u8)) {
         self.seconds += 7;
         let (now, other) = (at(self.seconds), slot(&format!("s{}", server + 2)));
@@ -253,7 +253,7 @@ impl Model {
 
 proptest! {
     #[test]
-    fn a_room_knows_its_people_whatever_happened(
+    fn room_index_stays_consistent_under_any_events(
         steps in prop::collection::vec((0u8..10, 0u128..3, 0u128..3, 0u8..2), 0..60),
     ) {
         let mut model = Model::default();
@@ -265,7 +265,7 @@ proptest! {
 }
 
 #[test]
-fn whoever_is_gone_everywhere_is_so_since_his_last_place_ended() {
+fn offline_time_is_when_last_entry_ended() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     presence.enter(PAT, None);
@@ -284,7 +284,7 @@ fn whoever_is_gone_everywhere_is_so_since_his_last_place_ended() {
 }
 
 #[test]
-fn nobody_has_moved_whose_connection_is_lost_or_who_is_told_again() {
+fn lost_connection_or_repeated_update_is_no_change() {
     let mut presence = Presence::default();
     presence.link_up(&slot("s2"), Origin::new(1));
     presence.enter(PAT, Some(ROOM));

@@ -12,24 +12,24 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::types::token::AddressHash;
 
-/// How long a ban also holds for new accounts from the same address.
+/// How long a ban also applies to new accounts from the same address.
 pub(crate) const BARRED_MS: u64 = 86_400_000;
 
-/// A ban, which may be over by now.
+/// A stored ban, which may have expired.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Banned {
-    /// Unix milliseconds; 0: for good.
+    /// The expiry in Unix milliseconds; 0 means permanent.
     pub(crate) until_ms: u64,
     pub(crate) reason: String,
-    /// Who says so.
+    /// Who issued it.
     pub(crate) by: AccountId,
 }
 
 impl Banned {
-    /// Somebody's ban; `None` if there is none, or it was lifted.
+    /// A user's ban, or `None` if there is none or it was lifted.
     pub(crate) fn of(rooms: &Rooms, (room, account): (RoomId, AccountId)) -> Option<Self> {
         let (value, by) = rooms.feature(BANS, room, account.bits())?;
-        // Behind it is what the ban says of new accounts from the same address.
+        // The remaining bytes hold the address ban.
         let (kept, _) = postcard::take_from_bytes::<Option<(u64, String)>>(value).ok()?;
         let (until_ms, reason) = kept?;
         Some(Self { until_ms, reason, by })
@@ -40,7 +40,8 @@ impl Banned {
     }
 }
 
-/// Whether a ban undoes a membership that began with this event. Only a join after the ban's end counts.
+/// Whether a ban overrides a membership that began with this event. Only a join after the ban ends
+/// counts.
 pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> bool {
     if bug!(BanLosesToJoin) {
         return false;
@@ -54,23 +55,25 @@ pub(crate) fn undoes(rooms: &Rooms, whose: (RoomId, AccountId), joined: Key) -> 
     }
 }
 
-/// What a ban says of new accounts. It stands in the ban's value behind the ban itself, as an `Option`, and
-/// is read here.
+/// The part of a ban that applies to new accounts. It is stored as an `Option` after the ban in the
+/// same register value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Barred {
-    /// The address of the banned person.
+    /// The banned user's address.
     pub(crate) address: AddressHash,
-    /// When he was banned, in unix milliseconds. Accounts made before that belong to other people.
+    /// When the ban was issued, in Unix milliseconds. Older accounts are assumed to belong to other
+    /// users.
     pub(crate) since_ms: u64,
 }
 
 impl Barred {
-    /// Reads it from the value of a ban, where it follows the end and the reason; `None` if the ban is over or lifted.
+    /// Decodes it from a ban's value, after the expiry and reason. Returns `None` if the ban has
+    /// expired or was lifted.
     pub(crate) fn read(ban: &[u8], now_ms: u64) -> Option<Self> {
         let (ban, _) =
             postcard::take_from_bytes::<(Option<(u64, &str)>, Option<Self>)>(ban).ok()?;
         let (Some((until_ms, _)), barred) = ban else { return None };
-        // 0: for good.
+        // 0 means permanent.
         barred.filter(|_| until_ms == 0 || now_ms <= until_ms)
     }
 
@@ -83,13 +86,13 @@ impl Barred {
     }
 }
 
-/// The addresses of banned people, by room. An index over the registers: each line from a new account is looked up
-/// here, and a room may have thousands of bans.
+/// An index of banned users' addresses by room. Every message from a new account is checked against
+/// it, and a room may have thousands of bans.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Bars(BTreeMap<(RoomId, AddressHash), BTreeSet<AccountId>>);
 
 impl Bars {
-    /// Somebody's ban has changed in the registers.
+    /// Updates the index after a ban's register has changed.
     pub(crate) fn replace(
         &mut self,
         (room, account): (RoomId, AccountId),
@@ -109,7 +112,7 @@ impl Bars {
         }
     }
 
-    /// Who was banned from a room and came from there.
+    /// The users at this address who were banned from the room.
     pub(crate) fn of(
         &self,
         room: RoomId,
@@ -119,7 +122,7 @@ impl Bars {
     }
 }
 
-/// The address in a ban. Whether the ban is over is checked later, when somebody new comes from there.
+/// The address in a ban. Expiry is checked later, when a new account arrives from that address.
 fn address_of(ban: &Register) -> Option<AddressHash> {
     let Register::Feature { value, .. } = ban else { return None };
     Barred::read(value, 0).map(|barred| barred.address)

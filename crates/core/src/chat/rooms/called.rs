@@ -1,16 +1,18 @@
-//! What rooms are called, and which room a name finds.
+//! Room names, and resolving a name to a room.
 //!
-//! A name finds, in this order:
-//! 1. the room whose id programs of the first release work out of it, while that room is called so;
-//! 2. the room that is called so in another spelling; of several, which only a partition or an old version can
-//!    make, the first;
-//! 3. the room that was called so last, unless that one was deleted: then the name is free.
+//! A name resolves to the first of these:
 //!
-//! So every room is found by what it is called. Where its name alone would find another room, a mark is added.
-//! Names of private rooms have extra protection: see `called/private.rs`.
+//! - The room whose ID first-release clients derive from the name, while it still has that name.
+//! - The room that has the name in another spelling. If a partition or an old version produced
+//!   several, the earliest.
+//! - The room that last had the name, unless it was deleted, in which case the name is free.
 //!
-//! All this follows from the registers, in whatever order they come, and so does what a name found earlier: see
-//! `called/meant.rs`. Rooms that still have their first name, and the id that follows from it, take no space here.
+//! Every room is therefore found by its current name. If the name alone would resolve to another
+//! room, a suffix is added. Names of private rooms have extra protection: see `naming/private.rs`.
+//!
+//! All of this is derived from the registers in any arrival order, as is what a name resolved to in
+//! the past: see `naming/history.rs`. Rooms that still have their original name and its derived ID
+//! take no space here.
 
 mod meant;
 mod private;
@@ -29,55 +31,58 @@ use crate::types::time::{Hlc, Key};
 pub use meant::Meant;
 pub(crate) use private::Naming;
 
-/// Later than everything that is known: the present.
+/// A time later than all known events, standing for the present.
 const NOW: u64 = u64::MAX;
 
-/// See the module.
+/// The index of room names.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Called {
-    /// Rooms by the names they have or had, folded. Rooms whose ids follow from these names are left out.
+    /// Rooms by their current and former folded names, except where the room's ID derives from the
+    /// name.
     found: BTreeSet<(String, RoomId)>,
-    /// Rooms that no longer have the name their founder gave them; `None`: they are deleted.
+    /// The current names of rooms that no longer have their original one. `None` means deleted.
     otherwise: BTreeMap<RoomId, Option<String>>,
-    /// The names that deleted rooms had, folded.
+    /// The folded names of deleted rooms.
     gone: BTreeSet<String>,
-    /// Rooms with a name that another one has or had, and deleted ones. Each message looks here for its room.
+    /// Deleted rooms, and those with a name that another room has or had. Every message checks its
+    /// room against this set.
     shared: BTreeSet<RoomId>,
 }
 
 impl Called {
-    /// What a room is called if its founder named it `founded`; `None`: it is deleted.
+    /// The current name of a room originally named `founded`, or `None` if it is deleted.
     pub(super) fn name<'a>(&'a self, room: RoomId, founded: &'a str) -> Option<&'a str> {
         self.otherwise.get(&room).map_or(Some(founded), Option::as_deref)
     }
 }
 
-/// That a room has or had a name.
+/// A room's current or former use of a name.
 #[derive(Clone, Copy, Debug)]
 struct Claim {
     room: RoomId,
-    /// When it was given the name last.
+    /// When the room last received the name.
     since: Key,
     holds: Holds,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Holds {
-    /// It is called so.
+    /// It is the room's current name.
     Now,
-    /// It has another name by now.
+    /// The room has been renamed since.
     Before,
-    /// It was deleted then, with all messages of ids up to that unix millisecond.
+    /// The room was deleted by this event, with all messages whose IDs are up to this Unix
+    /// millisecond.
     Deleted(Key, u64),
 }
 
-/// A mark that tells rooms of the same name apart.
+/// The suffix that distinguishes rooms of the same name.
 fn mark(room: RoomId) -> String {
     format!("{:06x}", room.bits() >> 104)
 }
 
 impl Rooms {
-    /// The room that a name finds, in any spelling.
+    /// Resolves a name, in any spelling, to a room.
     pub fn find(&self, name: &str) -> Option<RoomId> {
         let released = RoomId::public(name);
         let is_there = self.registers.contains_key(&RegisterKey::Room(released));
@@ -92,7 +97,7 @@ impl Rooms {
         })
     }
 
-    /// The room that would be the next of that name.
+    /// The ID that the next room with this name would get.
     pub fn next_of(&self, name: &str) -> RoomId {
         let mut room = RoomId::public(&fold(name));
         while self.is_deleted(room) || self.registers.contains_key(&RegisterKey::Room(room)) {
@@ -101,7 +106,7 @@ impl Rooms {
         room
     }
 
-    /// Whether that event made a room to which its founder gave that name.
+    /// Whether this event created a room with this original name.
     pub(crate) fn was_made_by(&self, name: &str, event: Key) -> bool {
         let (first, next) = (RoomId::public(&fold(name)), self.next_of(name));
         let rooms = successors(Some(first), |room| Some(room.successor()));
@@ -114,19 +119,20 @@ impl Rooms {
         self.deletion(room).is_some()
     }
 
-    /// Whether every room has the name that its founder wrote, and the id of that name.
+    /// Whether every room still has its original name and the ID derived from it.
     pub fn are_as_founded(&self) -> bool {
         self.called.found.is_empty() && self.called.otherwise.is_empty()
     }
 
-    /// A name folded, if a deleted room had it.
+    /// The folded name, if a deleted room had it.
     fn gone(&self, name: &str) -> Option<String> {
         let gone = &self.called.gone;
         let folded = (!gone.is_empty()).then(|| fold(name))?;
         gone.contains(&folded).then_some(folded)
     }
 
-    /// Messages to that name of ids up to this unix millisecond were for a room that is deleted; 0: none.
+    /// Messages to this name with IDs up to this Unix millisecond were meant for a deleted room. 0
+    /// means none.
     pub fn freed_ms(&self, name: &str) -> u64 {
         let Some(folded) = self.gone(name) else { return 0 };
         let (found, claims) = (self.find(name), self.claims(&folded, NOW));
@@ -138,7 +144,7 @@ impl Rooms {
         freed.max().unwrap_or(0)
     }
 
-    /// The room that somebody opened under that name at that moment, if it was deleted since.
+    /// The room that was opened under this name at that time, if it has been deleted since.
     pub fn deleted_since(&self, name: &str, opened: Hlc) -> Option<RoomId> {
         let claims = self.claims(&self.gone(name)?, NOW);
         let was_there =
@@ -153,7 +159,7 @@ impl Rooms {
         deleted.min().map(|(_, room)| room)
     }
 
-    /// Something about a room itself was written. Returns the rooms whose names change.
+    /// Handles a write to a room's own registers. Returns the rooms whose names change.
     pub(super) fn call_anew(&mut self, room: RoomId, about: u128) -> BTreeSet<RoomId> {
         if about != DELETED && !is_name(about) {
             return BTreeSet::new();
@@ -169,7 +175,7 @@ impl Rooms {
         self.call_room(room)
     }
 
-    /// The same of a room that was founded.
+    /// Updates the index for a room. Returns the rooms whose names change.
     pub(super) fn call_room(&mut self, room: RoomId) -> BTreeSet<RoomId> {
         let names = self.names_of(room);
         let names: BTreeSet<String> = names.into_iter().map(|(_, name)| fold(name)).collect();
@@ -179,7 +185,7 @@ impl Rooms {
         }
         let mut rooms = BTreeSet::from([room]);
         for name in names {
-            // Whether this room has the name may decide what another one is called.
+            // This room's claim to the name may affect another room's name.
             let mut named: BTreeSet<RoomId> =
                 self.claims(&name, NOW).iter().map(|claim| claim.room).collect();
             named.insert(room);
@@ -195,7 +201,7 @@ impl Rooms {
         rooms
     }
 
-    /// Works out again what a room is called, and says whether that changed.
+    /// Recomputes a room's name, and returns whether it changed.
     fn is_news(&mut self, room: RoomId) -> bool {
         let Some(Register::Room { name, .. }) = self.registers.get(&RegisterKey::Room(room)) else {
             return false;
@@ -210,7 +216,8 @@ impl Rooms {
         is_news
     }
 
-    /// The last name of a room that is there, with a mark if it finds another one; `None`: it is deleted.
+    /// An existing room's latest name, with a suffix if it resolves to another room. `None` if the
+    /// room is deleted.
     fn last_name(&self, room: RoomId) -> Option<String> {
         if self.is_deleted(room) {
             return None;
@@ -220,7 +227,7 @@ impl Rooms {
         Some(if is_its_own { name.to_owned() } else { format!("{name}~{}", mark(room)) })
     }
 
-    /// The room that a name finds by the rules above, or found at that unix millisecond.
+    /// The room that a name resolved to at this Unix millisecond, by the rules above.
     fn found(&self, name: &str, at_ms: u64) -> Option<RoomId> {
         let released = RoomId::public(name);
         let last = self.names_at(released, at_ms).last().copied();
@@ -235,7 +242,7 @@ impl Rooms {
         now.min_by_key(|claim| claim.since).or(last).map(|claim| claim.room)
     }
 
-    /// All rooms that have or had a folded name, as it was at that unix millisecond.
+    /// All claims to a folded name as of this Unix millisecond.
     fn claims(&self, name: &str, at_ms: u64) -> Vec<Claim> {
         let from = (name.to_owned(), RoomId::new(0));
         let others = self.called.found.range(from..).take_while(|(found, _)| found == name);
@@ -254,7 +261,7 @@ impl Rooms {
         Some(Claim { room, since, holds })
     }
 
-    /// All names that a room was given, the last one last; none before it is known to be there.
+    /// All names that a room has had, oldest first. Empty until its creation is known.
     fn names_of(&self, room: RoomId) -> Vec<(Key, &str)> {
         let founded = self.registers.get(&RegisterKey::Room(room));
         let Some(Register::Room { key, name, .. }) = founded else { return Vec::new() };
@@ -275,7 +282,7 @@ impl Rooms {
         names
     }
 
-    /// The same, as it was at that unix millisecond.
+    /// The names that a room had had by this Unix millisecond.
     fn names_at(&self, room: RoomId, at_ms: u64) -> Vec<(Key, &str)> {
         let mut names = self.names_of(room);
         names.retain(|(key, _)| key.hlc.ms() <= at_ms);
@@ -286,7 +293,8 @@ impl Rooms {
         self.deletion(room).filter(|(at, _)| at.hlc.ms() <= at_ms)
     }
 
-    /// When a room was deleted, and up to which unix millisecond its messages went with it.
+    /// The event that deleted a room, and the Unix millisecond up to which its messages were
+    /// deleted.
     fn deletion(&self, room: RoomId) -> Option<(Key, u64)> {
         match self.registers.get(&RegisterKey::Feature(kinds::ROOM, room, DELETED))? {
             Register::Feature { key, value, .. } => {

@@ -1,5 +1,4 @@
-//! Who is in a room and who founded it: bans and handing a room over are registers of their own, and count
-//! here.
+//! Room members and founders, taking into account bans and transfers, which are separate registers.
 
 use std::collections::BTreeMap;
 
@@ -10,8 +9,8 @@ use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Key;
 
 impl Rooms {
-    /// Keeps the indexes of who is in: whoever joined a room that is there,
-    /// and neither left nor was put out since, nor banned.
+    /// Updates the membership indexes. A member has joined an existing room and has not left or
+    /// been kicked or banned since.
     pub(super) fn place(&mut self, room: RoomId, account: AccountId) {
         let member = self.registers.get(&RegisterKey::Member(room, account));
         let Some(Register::Member { key, state }) = member else { return };
@@ -29,12 +28,12 @@ impl Rooms {
         }
     }
 
-    /// Whose a room is: who made it first, or to whom it was handed over last.
+    /// A room's founder: its first creator, or the user to whom it was last transferred.
     pub fn founder(&self, room: RoomId) -> Option<AccountId> {
         rules::handed_to(self, room).or_else(|| self.maker(room))
     }
 
-    /// Who made a room.
+    /// The user who created a room.
     pub(super) fn maker(&self, room: RoomId) -> Option<AccountId> {
         match self.registers.get(&RegisterKey::Room(room)) {
             Some(Register::Room { founder, .. }) => Some(*founder),
@@ -42,10 +41,10 @@ impl Rooms {
         }
     }
 
-    /// Where each log last changed who may read a room: somebody left, was put out or banned, or the room itself
-    /// changed. For [`RoomId::cluster`], who may read in any room: somebody was suspended, or the cluster has another
-    /// owner. A feature that takes reading away from somebody must be listed here. Otherwise a server that catches up
-    /// shows him later lines.
+    /// The last event in each log that changed who can read a room: a leave, kick, ban or change to
+    /// the room itself. For [`RoomId::cluster`], the last that affected all rooms: a suspension or
+    /// a new owner. Any feature that revokes read access must be listed here, or a server that is
+    /// catching up would show the user later messages.
     pub(crate) fn access_changes(&self, room: RoomId) -> BTreeMap<Log, Key> {
         let least = RegisterKey::Member(room, AccountId::new(0));
         let members =
@@ -85,7 +84,7 @@ mod tests {
         Key { hlc: Hlc::at_ms(at), origin: Origin::new(1), seq: at }
     }
 
-    /// A ban of bob, or its lifting.
+    /// A ban of bob, or its removal.
     fn ban(at: u64, until_ms: Option<u64>) -> (RegisterKey, Register) {
         let value = until_ms.map(|until_ms| (until_ms, "spam"));
         let value = postcard::to_allocvec(&value).unwrap();
@@ -98,7 +97,7 @@ mod tests {
         (RegisterKey::Member(ROOM, BOB), joined)
     }
 
-    /// Whether bob is in after these, in whatever order they come.
+    /// Whether bob is a member after these writes, checked in both orders.
     #[track_caller]
     fn is_in(writes: [(RegisterKey, Register); 2]) -> bool {
         let in_order = |order: [usize; 2]| {
@@ -113,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn a_ban_beats_a_joining_before_its_end_whichever_comes_first() {
+    fn ban_overrides_earlier_join_in_any_order() {
         assert!(!is_in([ban(10, Some(0)), join(20)]), "for good");
         assert!(!is_in([join(5), ban(10, Some(30))]));
         assert!(!is_in([ban(10, Some(30)), join(30)]));
@@ -123,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_room_that_was_handed_over_has_another_founder_and_one_op_more() {
+    fn transfer_changes_founder_and_keeps_previous_as_moderator() {
         let mut rooms = Rooms::default();
         let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
         rooms.write(RegisterKey::Room(ROOM), made);
@@ -138,11 +137,11 @@ mod tests {
     }
 
     #[test]
-    fn two_ops_who_demote_each_other_are_both_out_and_the_founder_stays() {
+    fn mutual_demotion_removes_both_moderators_but_not_founder() {
         let (mut rooms, cid) = (Rooms::default(), AccountId::new(3));
         let made = Register::Room { key: key(1), founder: ANN, name: "tea".into() };
         rooms.write(RegisterKey::Room(ROOM), made);
-        // Made ops by the founder, then demoted by each other, at two servers at once.
+        // The founder promotes both, and then they demote each other concurrently on two servers.
         for (at, rank) in [(2, Rank::Op), (5, Rank::Member)] {
             for (who, server) in [(BOB, 1), (cid, 2)] {
                 let key = Key { origin: Origin::new(server), ..key(at) };
@@ -154,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_may_not_read_any_more_is_known_by_the_last_change_of_each_log() {
+    fn access_changes_lists_last_revocation_per_log() {
         let mut rooms = Rooms::default();
         let other = Key { origin: Origin::new(2), ..key(9) };
         let left = |key| Register::Member { key, state: Membership::Left };
@@ -172,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_suspension_and_another_owner_change_who_may_read_and_an_invitation_does_not() {
+    fn suspension_and_new_owner_change_access_but_invitation_does_not() {
         let mut rooms = Rooms::default();
         for (feature, at) in [(kinds::SUSPENDED, 3_u64), (kinds::OWNER, 4), (kinds::USED, 5)] {
             let key = Key { origin: Origin::new(at.into()), ..key(at) };

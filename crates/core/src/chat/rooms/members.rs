@@ -10,27 +10,27 @@ use crate::types::id::{AccountId, RoomId};
 /// On or off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Switch {
-    /// Made.
+    /// Enabled.
     On,
-    /// Taken back.
+    /// Disabled.
     Off,
 }
 
-/// Whether somebody was ever let in.
+/// Whether a user was ever admitted.
 pub(crate) fn was_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     rooms.feature(INVITED, room, account.bits()).is_some()
 }
 
-/// Whether somebody was let in after he was last in the room.
+/// Whether a user was admitted after their last membership change.
 pub(crate) fn is_let_in(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let invited = rooms.winner(&RegisterKey::Feature(INVITED, room, account.bits()));
     let was_in = rooms.membership(room, account).map(|(key, _)| key);
     invited.is_some_and(|invited| was_in.is_none_or(|was_in| was_in < invited))
 }
 
-/// Whether somebody may read there, and not write.
+/// Whether a user is read-only in a room.
 pub(crate) fn is_quiet(rooms: &Rooms, room: RoomId, account: AccountId) -> bool {
     let kept = rooms.feature(QUIET, room, account.bits());
-    // If this version cannot read the value, he may not write.
+    // A value that this version cannot decode counts as read-only.
     kept.is_some_and(|(value, _)| !matches!(postcard::from_bytes(value), Ok(Switch::Off)))
 }

@@ -10,15 +10,16 @@ use crate::store::register::RegisterKey;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 
-/// Somebody became owner. It is kept under the link, or for a hand-over under a number of its own.
+/// A grant of ownership. It is keyed by the link, or by a unique number for a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Grant {
-    /// When the link was made, or the cluster handed over, in unix milliseconds: the newest grant counts.
+    /// When the link was created or the cluster transferred, in Unix milliseconds. The newest grant
+    /// wins.
     pub(crate) since_ms: u64,
     pub(crate) account: AccountId,
 }
 
-/// All grants there ever were, with what each is about.
+/// All grants ever made, with their subkeys.
 fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
     let kept = rooms.features(OWNER, RoomId::cluster());
     kept.filter_map(|(about, value, _)| {
@@ -27,22 +28,22 @@ fn grants(rooms: &Rooms) -> impl Iterator<Item = (u128, Grant)> + '_ {
     })
 }
 
-/// The grant that counts.
+/// The grant in effect.
 pub(crate) fn newest(rooms: &Rooms) -> Option<(u128, Grant)> {
     grants(rooms).max_by_key(|(about, grant)| (grant.since_ms, *about))
 }
 
-/// Who owns the cluster, and everybody who ever did.
+/// The current and all former owners.
 pub(crate) fn owners(rooms: &Rooms) -> BTreeSet<AccountId> {
     grants(rooms).map(|(_, grant)| grant.account).collect()
 }
 
-/// Who owns the cluster, if anybody does.
+/// The cluster's owner, if it has one.
 pub const fn owner(rooms: &Rooms) -> Option<AccountId> {
     rooms.owner
 }
 
-/// The same, worked out from all the registers.
+/// The owner, computed from all grants.
 pub(crate) fn granted_to(rooms: &Rooms) -> Option<AccountId> {
     newest(rooms).map(|(_, grant)| grant.account)
 }

@@ -13,35 +13,36 @@ use crate::types::name::fold;
 pub(crate) const DOOR: u128 = 1;
 pub(crate) const LISTING: u128 = 2;
 pub(crate) const WRITERS: u128 = 3;
-/// To whom it was handed over: see `hand_over.rs`.
+/// The subkey of the user to whom the room was transferred: see `transfer.rs`.
 pub(crate) const FOUNDER: u128 = 6;
 
-/// What says that a room was deleted, and up to which unix millisecond its messages went with it.
+/// The subkey of the deletion marker. Its value is the Unix millisecond up to which messages were
+/// deleted.
 pub(crate) const DELETED: u128 = 5;
-/// Marks a name; the bits above these say which one.
+/// Tags a subkey as a name. The higher bits identify the name.
 const NAME: u128 = 4;
 const NAME_BITS: u128 = 0xffff_ffff;
 
-/// Who may come into a room.
+/// Who can join a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Door {
-    /// Anybody.
+    /// Anyone: a public room.
     #[default]
     Open,
-    /// Whoever is let in. Nobody else learns anything of the room.
+    /// Only admitted users: a private room. Others learn nothing about it.
     Invited,
 }
 
-/// Who learns that a room is there.
+/// Who can discover a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Listing {
-    /// Everybody: the list of rooms shows it. Of a closed room it shows only the name.
+    /// Everyone, in the room directory. For a private room, only the name is shown.
     Listed,
-    /// Its members. If the room is open, also anybody who knows its name.
+    /// Its members and, if the room is public, anyone who knows its name.
     Hidden,
 }
 
-/// Who may write in a room, among those who may be in it.
+/// Who can post in a room, among those with access to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Writers {
     /// Everybody.
@@ -49,20 +50,20 @@ pub enum Writers {
     All,
     /// Members.
     Members,
-    /// Whoever has registered his name, and the ops.
+    /// Users with a registered name, and moderators.
     Registered,
-    /// The founder and the ops.
+    /// The founder and moderators.
     Ops,
 }
 
-/// How a room is.
+/// A room's settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Rules {
-    /// Who may come in.
+    /// Who can join.
     pub door: Door,
-    /// Who learns that it is there. Unless somebody has set this, an open room is listed and a closed one is hidden.
+    /// Who can discover the room. By default a public room is listed and a private one is hidden.
     pub listing: Listing,
-    /// Who may write.
+    /// Who can post.
     pub writers: Writers,
 }
 
@@ -74,10 +75,11 @@ impl Default for Rules {
 }
 
 impl Rules {
-    /// The rules of a room. A value that this version cannot read counts as the strictest one.
+    /// Reads a room's settings. A value that this version cannot decode counts as the strictest
+    /// one.
     ///
-    /// The id of a private group closes it until somebody opens it. So it is closed even if the server that makes it
-    /// dies when the others have heard only that the room exists.
+    /// A group ID makes the room private by default, so it stays private even if its server crashes
+    /// after replicating only the room's creation.
     pub(crate) fn of(rooms: &Rooms, room: RoomId) -> Self {
         let is_shut = room.is_group() && !bug!(GroupsBeginOpen);
         let mut door = if is_shut { Door::Invited } else { Door::Open };
@@ -99,17 +101,17 @@ pub(crate) fn read<T: DeserializeOwned>(value: &[u8]) -> Option<T> {
     postcard::from_bytes(value).ok()
 }
 
-/// To whom a room was handed over last.
+/// The user to whom a room was last transferred.
 pub(crate) fn handed_to(rooms: &Rooms, room: RoomId) -> Option<AccountId> {
     read(rooms.feature(ROOM, room, FOUNDER)?.0)
 }
 
-/// Whether something that is kept about a room is a name of it.
+/// Whether a subkey of a room's registers is one of its names.
 pub(crate) const fn is_name(about: u128) -> bool {
     about & NAME_BITS == NAME
 }
 
-/// What a name is kept under: the same for all its spellings.
+/// The subkey for a name, which is the same for all its spellings.
 pub(crate) fn about(name: &str) -> u128 {
     let bits = first_sixteen(&blake3::hash(fold(name).as_bytes()));
     (bits & !NAME_BITS) | NAME

@@ -1,12 +1,12 @@
-//! What simulations look at, and nobody else.
+//! Accessors that only simulations use.
 
 use super::Rooms;
 use crate::store::register::RegisterKey;
 use crate::types::id::RoomId;
 
 impl Rooms {
-    /// All but conversations of which nothing is kept: a server that came later never heard of them, and nothing is
-    /// to be seen of them anywhere.
+    /// A copy without the direct conversations that have no retained messages. They are invisible
+    /// everywhere, and a server that joined later never learns of them.
     #[must_use]
     pub fn without_empty_conversations(&self) -> Self {
         let mut rest = self.clone();

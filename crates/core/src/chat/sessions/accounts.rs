@@ -1,8 +1,8 @@
-//! What sessions do with their accounts: prove and set a password. And who is out when that happens elsewhere, or a
-//! device is taken back.
+//! Verifying and setting passwords, and ending sessions whose password was changed or whose device
+//! was revoked.
 //!
-//! The core hashes nothing. It says what is to be done with a password, and carries the request out once more with
-//! the answer, as where a line is looked for on the disk.
+//! The core does no hashing. It requests the work, and executes the request again with the result,
+//! as it does for a disk lookup.
 
 use serde::Serialize;
 
@@ -26,18 +26,19 @@ use crate::types::time::{Now, Time};
 use crate::types::token::{AddressHash, Given};
 use crate::wire::session::Why;
 
-/// How a session got in, if its account has a password.
+/// How a session authenticated, if its account has a password.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Credentials {
     pub(super) given: Option<Given>,
-    /// How it will have got in once the password that it has set is on the disk.
+    /// The credentials that take effect once the password that it set is on disk.
     renews: Option<Given>,
-    /// What became of a password that a request is about, and which password the account had when it was checked.
+    /// The result of a request's password check, and the password that the account had at the time.
     pub(super) proved: Option<(Option<Mid>, PasswordDone)>,
 }
 
 impl Credentials {
-    /// That event is on the disk. If it sets the session's own password, that is how it got in from now on.
+    /// Handles a persisted event. If it sets the session's new password, the pending credentials
+    /// take effect.
     fn written(&mut self, event: Mid) {
         if let Some(renewed) = self.renews.take_if(|given| given.password == event) {
             self.given = Some(renewed);
@@ -45,22 +46,22 @@ impl Credentials {
     }
 }
 
-/// What is known of a password that a request is about.
+/// The state of a request's password check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Proved {
-    /// Nothing yet. Return for now: the request is carried out once more.
+    /// No result yet. Return for now; the request will be executed again.
     Later,
-    /// It is right.
+    /// The password is correct.
     Right,
-    /// The hash of the new one; the present one was right, if there is one.
+    /// The hash of the new password. The current one, if any, was correct.
     New(String),
 }
 
 impl Turn<'_> {
-    /// Has a password checked, or a new one hashed.
+    /// Has a password verified, or a new one hashed.
     ///
     /// # Errors
-    /// It is wrong, or there were too many wrong ones.
+    /// The password is wrong, or there were too many failed attempts.
     pub(crate) fn prove(&mut self, mut work: PasswordWork) -> Result<Proved, Refusal> {
         let account = self.account();
         let event = self.rooms().password(account).map(|password| password.event);
@@ -68,7 +69,7 @@ impl Turn<'_> {
             return Ok(Proved::Later);
         };
         let (from, proved) = (session.client.door.from, session.credentials.proved.take());
-        // Another session may have changed the password in the meantime. Then it is checked again.
+        // If another session changed the password in the meantime, check again.
         if let Some((_, done)) = proved.filter(|(under, _)| *under == event) {
             let brake = &mut self.chat.sessions.rates.brake;
             return brake.judge(self.now.time, (account, from), done);
@@ -91,7 +92,8 @@ impl Turn<'_> {
         Ok(Proved::Later)
     }
 
-    /// Sets the password of the asker's account. He goes on with a token of it, on a device of that name.
+    /// Sets the requester's password. The session continues with a new token for a device of this
+    /// name.
     pub(crate) fn set_password(&mut self, hash: String, device: &str) -> Result<(), Refusal> {
         let account = self.account();
         let gone = || (Why::Forbidden, DEVICES_GONE.to_string());
@@ -111,18 +113,18 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// The device on which this is asked, if the account has a password.
+    /// The requesting device, if the account has a password.
     pub(crate) fn device(&self) -> Option<DeviceId> {
         Some(self.chat.sessions.all.get(&self.id)?.credentials.given?.device)
     }
 
-    /// What its person calls it.
+    /// The name of the requesting device.
     pub(crate) fn device_name(&self) -> String {
         let kept = self.device().and_then(|id| self.rooms().device(self.account(), id));
         kept.map_or_else(|| "a device".to_string(), |(_, device)| device.name)
     }
 
-    /// Writes something of the asker's own, under no name of the client's.
+    /// Writes a register in the requester's own room, without the client's change ID.
     pub(super) fn keep(
         &mut self,
         (feature, about): (u16, u128),
@@ -133,8 +135,8 @@ impl Turn<'_> {
         self.change_as((account, None, seen), what, Merge::Last, value).map(drop)
     }
 
-    /// Writes something as if another account had done so, under the asker's name for the change. It counts against
-    /// what stands in that register.
+    /// Writes a register on behalf of another account, with the requester's change ID. The write is
+    /// ordered after the value in `against`.
     pub(crate) fn keep_for(
         &mut self,
         account: AccountId,
@@ -150,7 +152,7 @@ impl Turn<'_> {
 }
 
 impl Brake {
-    /// What a session is told of its own account's password.
+    /// Records the result of checking a session's own password, and converts it for the request.
     fn judge(
         &mut self,
         now: Time,
@@ -180,7 +182,7 @@ impl Brake {
 }
 
 impl Chat {
-    /// What became of a password that was handed over.
+    /// Handles the result of password work.
     pub(crate) fn password_done(
         &mut self,
         node: &mut Node,
@@ -198,8 +200,8 @@ impl Chat {
                 if let Some(ask) = feature(&request) {
                     self.take_turn(node, now, id, (*request, &*ask), Sought::Unknown);
                 }
-                // Nobody uses this answer if another session has done the same already. But somebody who registers a
-                // name may still wait to hear that he has it.
+                // The result is unused if another session already did the same. A registration may
+                // still be waiting for its name claim, however.
                 if let Some(session) = self.sessions.all.get_mut(&id)
                     && session.claim.is_none()
                 {
@@ -211,8 +213,8 @@ impl Chat {
         self.pump(node, now, id);
     }
 
-    /// An event has changed the password or a device of its account. Sessions that got in by a password that is no
-    /// longer that account's, or on a device that was taken back, end.
+    /// Handles a change to an account's password or devices. Sessions that used a replaced password
+    /// or a revoked device end.
     pub(super) fn credentials_changed(&mut self, node: &mut Node, event: &Event) {
         let account = event.actor;
         let ids: Vec<SessionId> = self.sessions.here.of(account).collect();
@@ -234,7 +236,7 @@ mod tests {
     use crate::types::time::Hlc;
 
     #[test]
-    fn a_session_goes_by_the_password_that_it_sets_once_that_is_on_the_disk() {
+    fn new_password_takes_effect_once_persisted() {
         let (password, device) = (Mid::new(2), DeviceId::new(3));
         let new = Given { password, set_at: Hlc::default(), device };
         let mut credentials = Credentials { renews: Some(new), ..Credentials::default() };

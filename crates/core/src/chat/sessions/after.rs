@@ -1,6 +1,6 @@
-//! What a feature wrote and is on the disk by now, and all that the feature may do about it.
+//! The context in which a feature reacts to one of its events once it is persisted.
 //!
-//! This only notes for whom something has changed. They are told a moment later, as things are by then.
+//! It mostly just marks who is affected. They are sent the then-current state a moment later.
 
 use std::sync::Arc;
 
@@ -19,21 +19,22 @@ use crate::types::id::{AccountId, Log, RoomId};
 use crate::types::time::Now;
 use crate::wire::session::{ClosedWhy, Line};
 
-/// See the module.
+/// A persisted event, and the operations available to its feature.
 pub(crate) struct After<'a, What = Change> {
     chat: &'a mut Chat,
     node: &'a mut Node,
     now: Now,
     /// The log of the server that wrote it.
     log: Log,
-    /// Who made the change, and in which room.
+    /// The event, with its author and room.
     pub(crate) event: &'a Arc<Event>,
-    /// What it says.
+    /// Its decoded body.
     pub(crate) change: What,
 }
 
 impl Chat {
-    /// An event is on the disk, and its register is written. If a feature wrote it, that does the rest.
+    /// Runs the feature's handler, if any, for an event that is persisted and applied to its
+    /// register.
     pub(crate) fn feature_changed(&mut self, node: &mut Node, now: Now, entry: &Entry) {
         let (log, event) = (entry.log, &entry.event);
         features::follow_up(After { chat: self, node, now, log, event, change: () });
@@ -41,7 +42,7 @@ impl Chat {
 }
 
 impl After<'_, ()> {
-    /// Has that done about the change, by what it says.
+    /// Decodes the event's body and calls the handler with it.
     pub(crate) fn read<What: DeserializeOwned>(self, changed: fn(&mut After<'_, What>)) {
         let Self { chat, node, now, log, event, change: () } = self;
         if let Ok(change) = postcard::from_bytes(&event.body) {
@@ -51,43 +52,43 @@ impl After<'_, ()> {
 }
 
 impl<What> After<'_, What> {
-    /// The rooms and people as they are on this server's disk, with the change.
+    /// The stored state of rooms and users, including this change.
     pub(crate) const fn rooms(&self) -> &Rooms {
         &self.chat.rooms
     }
 
-    /// The servers' clock, unix milliseconds.
+    /// The cluster's clock, in Unix milliseconds.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.node.clock.told_ms(self.now)
     }
 
-    /// Whether somebody may do that with the room.
+    /// Whether a user has a permission in the event's room.
     pub(crate) fn may(&self, account: AccountId, deed: Deed) -> bool {
         self.chat.judge(self.clock_ms(), (account, self.event.room), deed).is_ok()
     }
 
-    /// Something has changed in the room for all who are in it.
+    /// Marks the room as changed for all its members.
     pub(crate) fn changed_for_all(&mut self) {
         self.chat.changed(self.now, self.event.room);
     }
 
-    /// Something has changed in the room for one account alone.
+    /// Marks the room as changed for one account.
     pub(crate) fn changed_for(&mut self, account: AccountId) {
         self.chat.changed_for(self.now, account, self.event.room);
     }
 
-    /// Something has changed for an account in all rooms that it is a member of.
+    /// Marks all of an account's rooms as changed for it.
     pub(crate) fn changed_everywhere(&mut self, account: AccountId) {
         let rooms: Vec<RoomId> = self.chat.rooms.memberships(account).collect();
         rooms.into_iter().for_each(|room| self.chat.changed_for(self.now, account, room));
     }
 
-    /// Something has changed that everybody sees beside the room's lines: its people, its pins, or how it is.
+    /// Marks the room's member list, pins or settings as changed for its subscribers.
     pub(crate) fn changed_for_watchers(&mut self) {
         self.chat.sessions.crowds.room_changed(self.event.room);
     }
 
-    /// Something has changed that the devices of whoever made the change see, and nobody else.
+    /// Sends the author's account-wide state to their devices again.
     pub(crate) fn changed_for_own_devices(&mut self) {
         self.changed_for_devices_of(self.event.actor);
     }
@@ -107,7 +108,7 @@ impl<What> After<'_, What> {
         }
     }
 
-    /// Tells somebody something at once, if he is here.
+    /// Sends an update to a user immediately, if they are attached here.
     pub(crate) fn tell(&mut self, account: AccountId, fact: &impl Tell) {
         let sessions = self.chat.sessions.followers_of(account);
         if !sessions.is_empty() {
@@ -115,18 +116,19 @@ impl<What> After<'_, What> {
         }
     }
 
-    /// Shows the change to everybody who shares a room with whoever made it.
+    /// Shows the event to everyone who shares a room with its author.
     pub(crate) fn show_to_neighbours(&mut self) {
         let line = Line { origin: self.log.origin, event: self.event.clone() };
         self.chat.show_to_neighbours(self.node, self.now, line);
     }
 
-    /// Closes the room for somebody, unless he may be shown what happens there now. So a change that arrives late
-    /// closes nothing that he has joined since, and it does not count when his client says that it opened the room.
+    /// Closes the room for a user unless they are currently allowed to watch it. A late event
+    /// therefore does not close a room that they have rejoined, and the opening time that their
+    /// client claims is irrelevant.
     pub(crate) fn put_out(&mut self, account: AccountId, why: &ClosedWhy) {
         let room = self.event.room;
         if self.log == self.node.own_log() {
-            // He counted as out while it was on its way to the disk.
+            // The removal was already in force while it was being written.
             self.chat.sessions.coming.was_put_out((room, account), self.event.seq);
         }
         if !bug!(KickedHears) {
@@ -142,20 +144,20 @@ impl<What> After<'_, What> {
         }
     }
 
-    /// Closes a room for everybody who may not be shown what happens there.
+    /// Closes a room for everyone who is not allowed to watch it.
     pub(crate) fn put_out_strangers(&mut self, room: RoomId, by: String, reason: &str) {
         let accounts = self.chat.accounts_in(room);
         let why = ClosedWhy::Kicked { by, reason: reason.into() };
         self.chat.put_out_strangers(self.node, self.now, room, accounts, &why);
     }
 
-    /// Closes the room for whoever made the change, where he had opened it before that.
+    /// Closes the room in the author's sessions that opened it before this event.
     pub(crate) fn close_older(&mut self, why: &ClosedWhy) {
         let (room, account) = (self.event.room, self.event.actor);
         self.chat.close_rooms(self.node, room, account, Some(self.event.hlc), why);
     }
 
-    /// The rooms that somebody has open at this server.
+    /// The rooms that are open on this server.
     pub(crate) fn open_rooms(&self) -> Vec<RoomId> {
         self.chat.sessions.here.rooms.keys().copied().collect()
     }
@@ -169,24 +171,24 @@ impl<What> After<'_, What> {
         }
     }
 
-    /// Ends the sessions of the account that made the change if their password or device is no longer good.
+    /// Ends the author's sessions whose password or device is no longer valid.
     pub(crate) fn end_old_logins(&mut self) {
         self.chat.credentials_changed(self.node, self.event);
     }
 
-    /// Whoever made the change has used an invitation.
+    /// Records that the author used an invitation.
     pub(crate) fn note_use(&mut self, invitation: u128) {
         self.chat.invitations.note(invitation, self.event.actor);
     }
 }
 
 impl After<'_> {
-    /// Whom the change is about, if it is about somebody.
+    /// The account that the change is about, if its subkey is one.
     pub(crate) const fn whom(&self) -> AccountId {
         AccountId::new(self.change.about)
     }
 
-    /// The change is a setting, by which it is counted what is new to whoever made it.
+    /// Applies a changed setting to the author's unread counts.
     pub(crate) fn changed_what_is_new(&mut self) {
         self.chat.follow_settings(self.now, self.event.actor, &self.change.value);
     }

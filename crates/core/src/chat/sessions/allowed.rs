@@ -1,5 +1,5 @@
-//! What sessions may do with rooms, asked of [`crate::chat::access`]; and putting those out who may not be there any
-//! more.
+//! Checks sessions' room permissions with [`crate::chat::access`], and evicts those that have lost
+//! access.
 
 use std::collections::BTreeSet;
 
@@ -18,8 +18,8 @@ use crate::types::time::Now;
 use crate::wire::session::ClosedWhy;
 
 impl Chat {
-    /// Whether somebody may do that with a room, also by what is on its way to the disk: in this log nothing of his
-    /// comes after it.
+    /// Checks a permission, including removals that are not on disk yet, so that no event of the
+    /// user follows their removal in this log.
     pub(super) fn judge(
         &self,
         now_ms: u64,
@@ -36,7 +36,7 @@ impl Chat {
         Ok(())
     }
 
-    /// A room as it is for a member of it.
+    /// Describes a room from a member's point of view.
     pub(super) fn room_for(&self, now_ms: u64, whose: (AccountId, RoomId), name: String) -> With {
         let (account, room) = whose;
         let door = Rules::of(&self.rooms, room).door;
@@ -48,7 +48,8 @@ impl Chat {
         With::Room { name, door, rank, silence }
     }
 
-    /// Whether a session may do that with a room that its client named so.
+    /// Checks a session's permission in a room, using the client's name for the room in the
+    /// refusal.
     pub(super) fn check(
         &self,
         node: &Node,
@@ -61,7 +62,7 @@ impl Chat {
         judged.map_err(|denied| denied.words(name, deed))
     }
 
-    /// The same, as the answer to a message.
+    /// Checks that a session can post, and builds the response to its message if not.
     pub(super) fn check_saying(
         &self,
         node: &Node,
@@ -73,7 +74,7 @@ impl Chat {
         judged.map_err(|(why, reason)| refusal(request, why, reason))
     }
 
-    /// Whether a session may read in a room of which it has asked for a page.
+    /// Checks that a session can read a room whose history it requested.
     pub(super) fn check_reading(
         &self,
         node: &Node,
@@ -86,7 +87,7 @@ impl Chat {
         judged.map_err(|denied| denied.words_by_id(&self.rooms, room, Deed::Read))
     }
 
-    /// Why a room is not open for an account that says it has it open; `None` if it may be.
+    /// Why a room that a client claims to have open is closed, or `None` if it can stay open.
     pub(super) fn shut_out(
         &self,
         now_ms: u64,
@@ -103,7 +104,7 @@ impl Chat {
         })
     }
 
-    /// Whether somebody takes part in a room: as a member, or while he has it open at some server.
+    /// Whether a user is a member of a room or has it open on any server.
     pub(super) fn takes_part(&self, room: RoomId, account: AccountId) -> bool {
         self.rooms.is_member(room, account) || self.presence.is_in(room, account)
     }
@@ -123,7 +124,7 @@ impl Chat {
         self.sessions.here.in_room(room).map(|id| self.sessions.account(id)).collect()
     }
 
-    /// Closes a room for those of these accounts that may not be shown what happens there.
+    /// Closes a room for those of these accounts that are not allowed to watch it.
     pub(super) fn put_out_strangers(
         &mut self,
         node: &mut Node,

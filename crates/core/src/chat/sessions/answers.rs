@@ -1,5 +1,5 @@
-//! Answers: what a client must not lose. They come in the order in which it asked, each after what the session caused
-//! before. A client that asks and does not read is cut off.
+//! Responses, which are never dropped. They are sent in request order, each after the session's
+//! earlier effects. A client that sends requests without reading is disconnected.
 
 use super::Phase;
 use super::lists::Piece;
@@ -15,11 +15,11 @@ use crate::types::time::Now;
 use crate::types::vector::Vector;
 use crate::wire::session::{Item, Line, Moved, TokenBytes};
 
-/// A session is cut off when its answers alone are this many times as large as its queue may be.
+/// A session is disconnected when its responses alone reach this multiple of its queue limit.
 const ANSWERS_FACTOR: usize = 16;
 
 impl Chat {
-    /// Queues an answer once the session's own events before it are durable and shown.
+    /// Queues a response once the session's earlier events are durable and delivered.
     pub(super) fn answer(&mut self, node: &mut Node, id: SessionId, item: Item) {
         self.answer_later(node, id, Answer::Item(item));
     }
@@ -37,7 +37,7 @@ impl Chat {
         self.check_held(node, id);
     }
 
-    /// A session that makes more answers than it takes is cut off.
+    /// Disconnects a session whose unread responses exceed the limit.
     fn check_held(&mut self, node: &mut Node, id: SessionId) {
         let limit = answers_max(&node.config.limits);
         if self.sessions.all.get(&id).is_some_and(|s| s.owed.bytes() > limit) {
@@ -53,7 +53,7 @@ impl Chat {
         self.drop_session(node, id);
     }
 
-    /// Ends a session that does not read, and drops what waits for it.
+    /// Ends a session that does not read, and drops its queue.
     pub(super) fn drop_session(&mut self, node: &mut Node, id: SessionId) {
         self.end_session(id, None);
         if let Some(session) = self.sessions.all.get_mut(&id) {
@@ -62,14 +62,14 @@ impl Chat {
         node.say(Output::DropSession(id));
     }
 
-    /// Whether so much waits for a client that it gets no more long answers for now.
+    /// Whether a client's backlog is too large for another long response.
     pub(super) fn is_owed_much(&self, node: &Node, id: SessionId) -> bool {
         let limit = node.config.limits.session_queue_bytes;
         self.sessions.all.get(&id).is_some_and(|session| session.owed.bytes() > limit)
     }
 
-    /// Delivers what proves that the client has all that came before it in a log. While lines are
-    /// being dropped that would be wrong: it waits until the client was told of the gap.
+    /// Delivers an item that implies the client has everything before it in a log. While messages
+    /// are being dropped that would be false, so it waits until the gap has been reported.
     pub(super) fn deliver_proof(&mut self, node: &mut Node, id: SessionId, item: Item) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         if session.owed.gapped.is_empty() {
@@ -99,14 +99,14 @@ impl Chat {
                     return;
                 };
                 let token = seal(node, account, given, node.broadcast.not_everywhere());
-                // It says nothing of lines: some may be missing yet.
+                // It carries no cursor, because some messages may still be missing.
                 Item::Token(TokenBytes { token, vector: Vector::new() })
             }
         };
         self.deliver_answer(node, vec![id], item);
     }
 
-    /// Gives the answers whose time has come, and goes on with what waited behind them.
+    /// Sends the responses that are ready, and resumes the requests queued behind them.
     pub(crate) fn release(&mut self, node: &mut Node, now: Now) {
         let durable = node.broadcast.durable().upto(node.own_log());
         let blocked: Vec<SessionId> = self.sessions.due.blocked.iter().copied().collect();
@@ -121,7 +121,8 @@ impl Chat {
         }
     }
 
-    /// Delivers an item that must not be lost. A session that asks and does not read is cut off.
+    /// Delivers an item that must not be dropped. A session that does not read is disconnected
+    /// instead.
     pub(crate) fn deliver_answer(&mut self, node: &mut Node, mut ids: Vec<SessionId>, item: Item) {
         let cost = cost_of(&item);
         let limit = answers_max(&node.config.limits);
@@ -154,12 +155,12 @@ pub(super) const fn answers_max(limits: &Limits) -> usize {
     limits.session_queue_bytes.saturating_mul(ANSWERS_FACTOR)
 }
 
-/// Bytes an item counts for besides what it lists.
+/// The base size of an item in bytes, excluding its lists.
 pub(super) const SMALL: usize = 128;
 /// The most bytes that an entry of a vector takes on the wire, unless its numbers are above 2^49.
 const VECTOR_ENTRY_BYTES: usize = 24;
 
-/// Bytes an item counts for in a session's queue.
+/// The size of an item for queue accounting, in bytes.
 pub(super) fn cost_of(item: &Item) -> usize {
     let lines = |lines: &[Line]| lines.iter().map(|line| line.event.cost()).sum::<usize>();
     SMALL

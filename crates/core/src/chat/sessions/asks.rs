@@ -1,4 +1,4 @@
-//! What clients ask: requests that wait for their turn, and since when nothing came.
+//! Each session's queue of waiting requests, and its idle time.
 
 use std::collections::VecDeque;
 
@@ -10,30 +10,31 @@ use crate::types::id::{Mid, ReadToken, SessionId};
 use crate::types::time::{Key, Time};
 use crate::wire::session::Request;
 
-/// A request that waits.
+/// A queued request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Queued {
     pub(super) request: Request,
     bytes: usize,
-    /// What it still has to take out of the session's bucket.
+    /// The rate-limit cost that it has yet to pay.
     pub(super) cost: u64,
 }
 
-/// What one session asks.
+/// The request state of one session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Asks {
-    /// Requests behind one that reads the disk or waits for it.
+    /// Requests queued behind one that is waiting for the disk.
     pub(super) inbox: VecDeque<Queued>,
     /// Their bytes in memory.
     inbox_bytes: usize,
     pub(super) reading: Option<(ReadToken, Reading)>,
-    /// What it may ask before it has an account; then the account's counts.
+    /// Its rate limit until it has an account, whose limit then applies.
     pub(super) rate: Bucket,
-    /// When it came, or last asked something but a ping.
+    /// When it connected or last sent a request other than a ping.
     pub(super) last: Time,
-    /// A message refused as busy: those said after it are not taken before it, until then.
+    /// A message that was refused as busy. Later messages are not accepted ahead of it until this
+    /// time.
     pub(super) awaited: Option<(Mid, Time)>,
-    /// The change for which the disk was asked last, and where it stands if it was made.
+    /// The change last looked up on disk, and its key if it was found.
     pub(super) looked_up: Option<(Mid, Option<Key>)>,
 }
 
@@ -50,21 +51,21 @@ impl Asks {
         }
     }
 
-    /// Whether a request of this many bytes may wait, if all clients together may still use `left` bytes.
+    /// Whether a request of this size can be queued, given `left` bytes of the server-wide budget.
     pub(super) fn fits(&self, limits: &Limits, bytes: usize, left: usize) -> bool {
         self.inbox.len() < limits.session_requests
             && self.inbox_bytes + bytes <= limits.session_request_bytes
             && (bytes <= left || self.inbox.is_empty())
     }
 
-    /// Whether nothing that it asked is under way.
+    /// Whether it has no request in progress.
     pub(super) fn is_quiet(&self, now: Time) -> bool {
         self.inbox.is_empty()
             && self.reading.is_none()
             && self.awaited.is_none_or(|(_, until)| until <= now)
     }
 
-    /// Nothing that it asked is carried out any more; gives the bytes of what waited.
+    /// Drops all pending requests, and returns their size in bytes.
     fn forget(&mut self) -> usize {
         self.reading = None;
         self.inbox.clear();
@@ -80,7 +81,7 @@ impl Asks {
 }
 
 impl Sessions {
-    /// Puts a request of a session behind all others that wait.
+    /// Appends a request to a session's queue.
     pub(super) fn ask_later(&mut self, id: SessionId, request: Request, bytes: usize, cost: u64) {
         let Some(session) = self.all.get_mut(&id) else { return };
         session.asks.inbox_bytes += bytes;
@@ -88,7 +89,7 @@ impl Sessions {
         session.asks.inbox.push_back(Queued { request, bytes, cost });
     }
 
-    /// Puts a request of a session before all others that wait; it has paid.
+    /// Puts a request that has already paid at the front of a session's queue.
     pub(super) fn go_on_with(&mut self, id: SessionId, request: Request) {
         let Some(session) = self.all.get_mut(&id) else { return };
         let bytes = size::bytes(&request);
@@ -106,7 +107,7 @@ impl Sessions {
         Some(queued)
     }
 
-    /// Carries out nothing more of what a session asked.
+    /// Drops all pending requests of a session.
     pub(super) fn forget_asked(&mut self, id: SessionId) {
         if let Some(session) = self.all.get_mut(&id) {
             self.inbox_bytes -= session.asks.forget();

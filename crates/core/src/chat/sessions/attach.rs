@@ -1,8 +1,8 @@
-//! Coming and coming back.
+//! Attaching and reattaching.
 //!
-//! An attach goes through stages: what the client saw elsewhere is fetched (or called stale after
-//! a while), the name it asks for is written, it is welcomed, what it missed is read and shown,
-//! then it is live. What it asks in the meantime has to wait.
+//! An attach goes through stages. The server fetches what the client saw elsewhere (or reports it
+//! stale after a timeout), writes the requested name, sends the welcome, and delivers what the
+//! client missed. Then the session is live. Requests sent in the meantime wait.
 
 use std::sync::Arc;
 
@@ -25,44 +25,44 @@ use crate::wire::session::{
     Attach, Direct, ROOMS_OPEN_MAX, ServerState, Why, check_nick, check_room,
 };
 
-/// An attach under way.
+/// An attach in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Attaching {
     pub(super) attach: Attach,
     whose: Whose,
     pub(super) name: Name,
-    /// What must be here first: what the client saw elsewhere.
+    /// The events that the client saw elsewhere, which must arrive here first.
     pub(super) need: Vector,
     pub(super) stage: Stage,
 }
 
-/// Whether the account was made for this attach.
+/// Whether the account was created for this attach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Whose {
     Made,
     Known,
 }
 
-/// What a client says of its name.
+/// The meaning of the nickname in an attach.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Name {
-    /// By which one it wants to go, if it says any.
+    /// The client wants this name, if it gives one.
     Wanted,
-    /// The one it had until its account took another one elsewhere.
+    /// The client repeats a name that its account has since changed elsewhere.
     Old,
 }
 
-/// Logs that a cursor may name although this server has never heard of them: runs of servers that began while it was
-/// away. If a cursor names more, the rest is ignored, and the client is shown those lines again.
+/// The maximum number of unknown logs in a cursor, from server runs that began while this one was
+/// disconnected. Further ones are ignored, and the client receives those messages again.
 const UNKNOWN_LOGS_MAX: usize = 1024;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Stage {
-    /// Waiting for what it saw, until then.
+    /// Waiting, until this deadline, for the events that the client saw elsewhere.
     Fetching(Time),
-    /// Waiting for its name to be durable, and for the word that nobody else has it.
+    /// Waiting for its name to be durable and confirmed as unique.
     Naming,
-    /// Reading what it missed up to a vector; lines shown from the place on follow.
+    /// Reading what it missed up to a vector. Recent entries from this position on follow.
     Reading(u64, Arc<Vector>),
 }
 
@@ -75,12 +75,12 @@ impl Attaching {
     }
 }
 
-/// Who is let in.
+/// An admitted client.
 struct Admitted {
     account: AccountId,
-    /// How he got his token, if his account has a password.
+    /// The credentials behind the token, if the account has a password.
     given: Option<Given>,
-    /// Above what his events are stamped.
+    /// The timestamp that its events must exceed.
     seen: Hlc,
     /// See [`Attaching::need`].
     need: Vector,
@@ -96,7 +96,7 @@ fn says_old_name(rooms: &Rooms, account: AccountId, attach: &Attach) -> bool {
 }
 
 impl Chat {
-    /// The first request.
+    /// Handles a session's first request.
     pub(super) fn attach(&mut self, node: &mut Node, now: Now, id: SessionId, mut attach: Attach) {
         if let Some(session) = self.sessions.all.get_mut(&id) {
             session.client.knows = Knows::of(attach.minor);
@@ -145,13 +145,14 @@ impl Chat {
         }
         let invalid = |why| refusal(SESSION, Why::Invalid, why);
         attach.nick.as_deref().map_or(Ok(()), check_nick).map_err(invalid)?;
-        // The suffix of a room's name may make it longer than people may type.
+        // A suffix can make a room's name longer than users are allowed to type.
         let check =
             |name: &str| check_room(name).or_else(|why| self.rooms.find(name).map(drop).ok_or(why));
         attach.rooms.iter().try_for_each(|r| check(&r.room)).map_err(invalid)?;
         let horizon = now.wall_ms.saturating_add(node.config.timing.max_skew_ms);
         for opened in &mut attach.rooms {
-            // A client repeats what it was told, by a clock that may be as far ahead as clocks may be.
+            // The client echoes a timestamp from a clock that may be ahead by up to the maximum
+            // skew.
             opened.since = opened.since.min(Hlc::at_ms(horizon));
         }
         attach.cursor = self.bounded(node, std::mem::take(&mut attach.cursor));
@@ -182,7 +183,7 @@ impl Chat {
         Ok(Admitted { account, given, seen, need })
     }
 
-    /// Whether this server takes clients.
+    /// Checks that this server accepts clients.
     pub(super) fn check_ready(node: &Node, request: RequestId) -> Result<(), No> {
         let why = match node.state() {
             ServerState::Ready | ServerState::Fenced | ServerState::ReadOnly => return Ok(()),
@@ -192,7 +193,7 @@ impl Chat {
         Err(refusal(request, Why::NotReady, why))
     }
 
-    /// What a client says it has seen, without most of what nobody here has heard of.
+    /// Limits the number of unknown logs in a client's cursor.
     fn bounded(&self, node: &Node, cursor: Vector) -> Vector {
         let mut unknown = 0;
         let mut fits = |log| {
@@ -202,7 +203,7 @@ impl Chat {
         cursor.iter().filter(|(log, _)| fits(*log)).collect()
     }
 
-    /// Takes an attach as far as it goes now.
+    /// Advances an attach as far as currently possible.
     pub(super) fn advance(&mut self, node: &mut Node, now: Now, id: SessionId) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let Phase::Attaching(attaching) = &session.phase else { return };
@@ -222,7 +223,8 @@ impl Chat {
                 let Some(claim) = self.sessions.take_claim(id) else {
                     return self.welcome(node, now, id);
                 };
-                // Whoever lost it is welcomed by the name that he had before, or with a suffix.
+                // A client that loses the claim is welcomed with its previous name, or with a
+                // suffix.
                 let _ = self.judge_claim(node, now, id, claim);
                 self.advance(node, now, id);
             }
@@ -230,7 +232,7 @@ impl Chat {
         }
     }
 
-    /// Writes the name it asks for, if it is another than the account's.
+    /// Writes the requested nickname if it differs from the account's.
     fn name_session(&mut self, node: &mut Node, now: Now, id: SessionId) {
         if let Err(no) = self.use_shown(node, now, id) {
             return self.turn_away(node, id, no);
@@ -248,15 +250,16 @@ impl Chat {
         let wanted = match &attaching.attach.nick {
             Some(nick) => Some(nick.clone()),
             None if held.is_none() => Some(format!("guest-{}", node.rng.below(1_000_000))),
-            // A name that was freed is claimed anew.
+            // Reclaim a released name.
             None => held.clone().filter(|_| is_freed),
         };
         let wanted = wanted.filter(|nick| is_freed || held.as_ref() != Some(nick));
         let is_free =
             wanted.as_ref().is_some_and(|nick| self.must_be_free(node, account, nick).is_ok());
-        // Somebody with a name keeps it if the other one is taken. Somebody without one needs one, even with a suffix.
+        // An account that has a name keeps it if the new one is taken. One without a name needs
+        // one, even with a suffix.
         if let Some(nick) = wanted.filter(|_| is_free || held.is_none()) {
-            // An account that is known comes in by the name it has when nothing can be written.
+            // When writes are refused, an existing account attaches with its current name.
             if let Err(no) = Self::check_writable(node, SESSION) {
                 match whose {
                     Whose::Made => self.turn_away(node, id, no),
@@ -264,7 +267,7 @@ impl Chat {
                 }
                 return;
             }
-            // This costs as much as asking for a name. Otherwise one could write for nothing by attaching again.
+            // Charge as for a nickname change, or reattaching would allow free writes.
             let paid =
                 whose == Whose::Made || self.sessions.pay(now, id, SESSION, cost::WRITE).is_ok();
             let seen = self.stamp_floor(node, now, seen, RegisterKey::Nick(account));

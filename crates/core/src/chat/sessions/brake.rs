@@ -1,13 +1,13 @@
-//! The brake on guessed passwords.
+//! Throttles password guessing.
 //!
-//! First it counts who guesses from where: one address has ten tries at one account, then ten a minute. That slows
-//! nobody at another address. Somebody who has many addresses, or tries many accounts, meets a second brake, which adds
-//! up the wrong passwords for each account and for each address. It spares people who got in from there lately
-//! ([`crate::chat::lately`]), so that no stranger can lock a person out of his account.
+//! The first limit is per address and account: ten attempts, then ten a minute. It slows nobody at
+//! another address. An attacker with many addresses or many target accounts meets a second limit on
+//! the total failures per account and per address. That one exempts recent logins from the same
+//! address ([`crate::chat::lately`]), so that a stranger cannot lock a user out.
 //!
-//! A person may share his address with somebody who guesses, as in a school. Both are told to wait, and the one who
-//! asks all the time would take each try that becomes free. So one try is kept for those who have waited and come again
-//! with the same password.
+//! A user may share an address with an attacker, as in a school. Both are told to wait, and the one
+//! who retries constantly would take every attempt that becomes available. One attempt is therefore
+//! reserved for clients that waited and return with the same password.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -18,35 +18,37 @@ use crate::types::id::AccountId;
 use crate::types::time::Time;
 use crate::types::token::AddressHash;
 
-/// What a try takes out of each bucket…
+/// The tokens that an attempt takes from each bucket.
 const TRY: u64 = 6;
-/// … of one address for one account, which fill up in a minute, and have one try more for those who waited…
+/// The bucket per address and account. It refills in a minute, and holds one extra attempt for
+/// clients that waited.
 const ONE: Bucket = Bucket::with_burst(1, 66);
-/// … and of all for one account, or of one for all: a hundred wrong ones at once, then a hundred a minute.
+/// The bucket per account, or per address: a burst of a hundred failures, then a hundred a minute.
 const ALL: Bucket = Bucket::with_burst(10, 600);
-/// Somebody who comes again after this long has waited. By then a try has become free.
+/// A client that returns after this long counts as having waited. By then an attempt is available.
 const WAITED: Duration = Duration::from_secs(6);
-/// The most passwords remembered of people who were told to wait. At 100 a second, those of two minutes.
+/// The maximum number of waiting attempts remembered: over two minutes' worth at 100 a second.
 const WAITING_MAX: usize = 16_384;
-/// The most buckets of a kind. Each wrong password costs a slow hash, so there are never that many that are not full.
+/// The maximum number of buckets of each kind. Every failure costs a slow hash, so there are never
+/// this many that are not full.
 const BUCKETS_MAX: usize = 65_536;
 
-/// See the module.
+/// The rate limits on password attempts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Brake {
     pairs: Buckets<(AccountId, AddressHash)>,
     accounts: Buckets<AccountId>,
     addresses: Buckets<AddressHash>,
-    /// With which passwords somebody was told to wait, and since when.
+    /// The attempts that were told to wait, and since when.
     waiting: BTreeMap<Waiting, Time>,
-    /// The same in their order. Some may have come again.
+    /// The same attempts in order, possibly including some that have returned.
     order: VecDeque<Waiting>,
 }
 
 type Waiting = (AccountId, AddressHash, Proof);
 type Buckets<K> = BTreeMap<K, Bucket>;
 
-/// Whether an account got in from an address lately.
+/// Whether an account recently logged in from an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Familiar {
     Yes,
@@ -54,10 +56,10 @@ pub(super) enum Familiar {
 }
 
 impl Brake {
-    /// Somebody tries a password. It is known again by its proof, if it has one.
+    /// Charges for a password attempt. Its proof, if any, identifies it when it is retried.
     ///
     /// # Errors
-    /// For how many milliseconds he must wait.
+    /// The number of milliseconds to wait.
     pub(super) fn try_one(
         &mut self,
         now: Time,
@@ -66,7 +68,7 @@ impl Brake {
         familiar: Familiar,
     ) -> Result<(), u32> {
         if familiar == Familiar::No {
-            // Whether anything is left in them.
+            // Only check that they are not exhausted.
             bucket(&mut self.accounts, now, account, ALL).check(now, 0)?;
             bucket(&mut self.addresses, now, from, ALL).check(now, 0)?;
         }
@@ -98,18 +100,18 @@ impl Brake {
         }
     }
 
-    /// It was wrong.
+    /// Records a wrong password.
     pub(super) fn was_wrong(&mut self, now: Time, account: AccountId, from: AddressHash) {
         bucket(&mut self.accounts, now, account, ALL).owe(now, TRY);
         bucket(&mut self.addresses, now, from, ALL).owe(now, TRY);
     }
 
-    /// It was right: what was wrong before was mistyped.
+    /// Records a correct password, which forgives earlier failures as typos.
     pub(super) fn was_right(&mut self, account: AccountId, from: AddressHash) {
         self.pairs.remove(&(account, from));
     }
 
-    /// Nobody had time to look at it, so it was no try.
+    /// Refunds an attempt that the server was too busy to check.
     pub(super) fn was_not_looked_at(&mut self, account: AccountId, from: AddressHash) {
         if let Some(bucket) = self.pairs.get_mut(&(account, from)) {
             bucket.put_back(TRY);
@@ -152,7 +154,7 @@ mod tests {
         Time::from_micros(ms * 1000)
     }
 
-    /// Guesses a hundred times a second for so long; tells how many were looked at.
+    /// Guesses a hundred times a second for this long, and returns how many guesses were checked.
     fn guess(brake: &mut Brake, from: AddressHash, seconds: u64) -> usize {
         let mut looked_at = 0;
         for now in (0..seconds * 100).map(|nth| ms(nth * 10)) {
@@ -165,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_guesses_at_one_address_is_slowed_there_alone() {
+    fn guessing_is_throttled_only_at_its_address() {
         let mut brake = Brake::default();
         let looked_at = guess(&mut brake, at(1), 600);
         assert!((100..=120).contains(&looked_at), "{looked_at} in ten minutes");
@@ -182,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_shares_the_address_of_one_who_guesses_gets_his_turn_within_a_minute() {
+    fn user_sharing_attackers_address_gets_in_within_a_minute() {
         let mut brake = Brake::default();
         let mut comes = 30_000;
         for now in (0..9_000).map(|nth| nth * 10) {
@@ -199,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn many_addresses_lock_out_strangers_and_nobody_who_got_in_lately() {
+    fn distributed_guessing_spares_recent_logins() {
         let mut brake = Brake::default();
         for address in 1..=100 {
             guess(&mut brake, at(address), 1);
@@ -210,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_right_password_forgives_the_mistyped_ones() {
+    fn correct_password_resets_failures() {
         let mut brake = Brake::default();
         while brake.try_one(ms(0), (ANN, at(1)), None, Familiar::Yes).is_ok() {}
         brake.was_right(ANN, at(1));
@@ -218,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn whoever_waited_finds_a_try_left_whenever_he_comes_again() {
+    fn client_that_waited_always_finds_an_attempt() {
         let tries = |brake: &mut Brake, now: u64, password: Option<Proof>| {
             brake.try_one(ms(now), (ANN, at(1)), password, Familiar::Yes)
         };
@@ -227,7 +229,7 @@ mod tests {
             let mut brake = Brake::default();
             while tries(&mut brake, 0, None).is_ok() {}
             assert!(tries(&mut brake, 0, password).is_err());
-            // The other one goes on all the time.
+            // The attacker keeps guessing.
             for now in (0..=comes).step_by(10) {
                 let _ = tries(&mut brake, now, None);
             }
@@ -236,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn buckets_that_hold_somebody_back_are_kept_at_the_bound() {
+    fn eviction_prefers_full_buckets() {
         let most = u32::try_from(BUCKETS_MAX).unwrap();
         let mut idle: Buckets<u32> = (0..most).map(|key| (key, ONE)).collect();
         bucket(&mut idle, ms(0), 7, ONE).owe(ms(0), TRY);
@@ -253,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn so_many_who_wait_are_remembered_and_no_more() {
+    fn waiting_list_is_bounded() {
         let (mut brake, from, password) = (Brake::default(), at(1), proof(1));
         for account in 0..=WAITING_MAX as u128 {
             brake.has_to_wait(ms(0), (AccountId::new(account), from, password));
@@ -263,7 +265,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "passwords that wait over their bound")]
-    fn more_who_wait_than_are_remembered_break_a_rule() {
+    fn oversized_waiting_list_violates_invariant() {
         let order = vec![(ANN, at(1), proof(1)); WAITING_MAX + 1].into();
         Brake { order, ..Brake::default() }.assert_invariants();
     }

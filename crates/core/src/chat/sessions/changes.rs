@@ -1,9 +1,10 @@
-//! What was set lately, as it was shown: a change that is asked for again after a fail-over may be
-//! written twice, and is shown once.
+//! Deduplicates recent changes: one that is retried after a failover may be written twice, but is
+//! shown once.
 //!
-//! For each topic, rank and retention the change that stands is remembered. Another one by the same person in the same
-//! words is held back, but it still counts: if a change comes that belongs between the two, the held one is shown after
-//! it, so that what was shown last is what stands.
+//! The current change is remembered for each topic, rank and retention policy. An identical one by
+//! the same user is suppressed but still takes effect. If another change arrives that sorts between
+//! the two, the suppressed one is shown after it, so that the last one shown is always the one in
+//! effect.
 
 use std::collections::BTreeMap;
 
@@ -13,40 +14,40 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::Line;
 
-/// The most changes remembered. If a change that is forgotten is repeated, the repetition is shown.
+/// The maximum number of changes remembered. A duplicate of a forgotten change is shown.
 const CHANGES_MAX: usize = 4096;
 
-/// What is to be shown of a change.
+/// What to show for a change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum News {
     /// The change.
     Change,
-    /// Nothing: the change at that place said the same, and was shown.
+    /// Nothing: an identical change was already shown.
     Repetition {
-        /// The place.
+        /// The key of that change.
         of: Key,
     },
-    /// The change, and after it a repetition that was held back and beats it.
+    /// The change, followed by a suppressed duplicate that supersedes it.
     Beaten {
-        /// The repetition.
+        /// The duplicate.
         by: Line,
     },
 }
 
-/// The change that stands, as far as it is known here.
+/// The change in effect, as far as this server knows.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Standing {
     shown: Line,
-    /// The last repetition of it, if that stands above.
+    /// Its latest duplicate, if that sorts after it.
     again: Option<Line>,
 }
 
-/// See the module.
+/// The recently shown change of each register.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Changes(BTreeMap<RegisterKey, Standing>);
 
 impl Changes {
-    /// Takes in a change of a register, whose winner is known with it.
+    /// Records a change to a register, given the register's winner after it was applied.
     pub(super) fn note(&mut self, register: RegisterKey, line: &Line, winner: Option<Key>) -> News {
         let Some(Standing { shown, again }) = self.0.get_mut(&register) else {
             if winner == Some(line.key()) {
@@ -79,7 +80,7 @@ impl Changes {
         }
     }
 
-    /// Who made the change that stands, if it was made lately.
+    /// The author of the change in effect, if it is recent.
     pub(super) fn by(&self, register: &RegisterKey) -> Option<AccountId> {
         self.0.get(register).map(|standing| standing.shown.event.actor)
     }
@@ -89,7 +90,7 @@ impl Changes {
     }
 }
 
-/// The register that a change sets, if repetitions of it are not shown.
+/// The register that an event sets, if its duplicates are suppressed.
 pub(super) const fn register_of(room: RoomId, body: &Body) -> Option<RegisterKey> {
     match body {
         Body::Topic(_) => Some(RegisterKey::Topic(room)),
@@ -127,7 +128,7 @@ mod tests {
         Line { origin: Origin::new(1), event: Arc::new(event) }
     }
 
-    /// The places of what is shown when changes come in this order, each by ann.
+    /// The positions of what is shown when ann's changes arrive in this order.
     fn shown(changes: &[(u64, &str)]) -> Vec<u64> {
         let (mut held, mut winner, mut shown) = (Changes::default(), None, Vec::new());
         for (at, text) in changes {
@@ -143,21 +144,21 @@ mod tests {
     }
 
     #[test]
-    fn a_repetition_is_not_shown_whichever_comes_first() {
+    fn duplicate_is_suppressed_in_any_order() {
         assert_eq!(shown(&[(1, "tea"), (3, "tea"), (2, "tea")]), [1]);
         assert_eq!(shown(&[(3, "tea"), (1, "tea")]), [3]);
         assert_eq!(shown(&[(1, "tea"), (2, "milk"), (3, "tea")]), [1, 2, 3], "it was changed");
     }
 
     #[test]
-    fn what_is_shown_last_is_what_stands() {
+    fn last_change_shown_is_the_one_in_effect() {
         assert_eq!(shown(&[(1, "tea"), (4, "tea"), (2, "milk")]), [1, 2, 4]);
         assert_eq!(shown(&[(1, "tea"), (2, "tea"), (3, "milk"), (4, "tea")]), [1, 3, 4]);
         assert_eq!(shown(&[(2, "milk"), (1, "tea"), (3, "tea")]), [2, 1, 3]);
     }
 
     #[test]
-    fn the_same_words_of_another_person_are_shown() {
+    fn identical_change_by_another_user_is_shown() {
         let mut held = Changes::default();
         let (ann, bob) = (line(1, "tea", 1), line(2, "tea", 2));
         assert_eq!(held.note(REGISTER, &ann, Some(ann.key())), News::Change);
@@ -165,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_was_beaten_before_it_came_is_not_what_stands() {
+    fn already_superseded_change_is_not_remembered() {
         let mut held = Changes::default();
         let (old, beats, again) = (line(1, "tea", 1), line(2, "milk", 1), line(3, "tea", 1));
         assert_eq!(held.note(REGISTER, &old, Some(beats.key())), News::Change);
@@ -184,7 +185,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "changes over their bound")]
-    fn more_changes_than_are_remembered_break_a_rule() {
+    fn too_many_changes_violate_invariant() {
         let mut newest = Newest::new(&Limits::default(), Vector::new(), 0);
         let standing = Standing { shown: line(1, "tea", 1), again: None };
         let rooms = (0..=CHANGES_MAX as u128).map(|room| RegisterKey::Topic(RoomId::new(room)));

@@ -1,9 +1,10 @@
-//! Names that are asked for, until it is settled who has them.
+//! Nickname claims that are not settled yet.
 //!
-//! A claim is written at once. The request waits until all linked servers had their say (`node/settle.rs`), and is then
-//! carried out once more. If two people asked at the same time, both servers know both claims by then, and
-//! `chat/names.rs` tells both the same. The one who loses is refused, and his account goes back to its former name: he
-//! never gets the refused name later.
+//! A claim is written immediately. The request waits until all linked servers have responded
+//! (`node/settle.rs`), and is then executed again. If two users claimed a name concurrently, both
+//! servers have both claims by then, and `chat/nicknames.rs` gives both the same result. The loser
+//! is refused and their account reverts to its former name, so they never get the refused name
+//! later.
 
 use std::collections::BTreeMap;
 
@@ -24,29 +25,30 @@ use crate::types::name::fold;
 use crate::types::time::Now;
 use crate::wire::session::Why;
 
-/// The most names remembered that are on their way to the disk. Beyond that, those that have arrived there are
-/// forgotten.
+/// The maximum number of uncommitted claims remembered. At the limit, those that have reached the
+/// disk are dropped.
 const CLAIMING_MAX: usize = 4096;
 
-/// Names that clients of this server took a moment ago: by whom, and with which event of the own log.
+/// Names that local clients just claimed, with the sequence number in this server's log and the
+/// account.
 pub(super) type Claiming = BTreeMap<String, (u64, AccountId)>;
 
-/// A name that a session asked for and has not been told of.
+/// A session's claim to a name, whose result it has not received yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Claim {
     pub(super) name: String,
-    /// What asks for it.
+    /// The event that makes the claim.
     pub(super) event: EventId,
-    /// The name that its account asked for before, if that is known.
+    /// The account's previously requested name, if known.
     pub(super) before: Option<String>,
 }
 
-/// Whether it is settled who has a name.
+/// Whether a claim is settled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Taken {
-    /// It is, and the request can be answered.
+    /// It is settled, and the request can be answered.
     Now,
-    /// Not yet. Return for now: the request is carried out once more.
+    /// Not yet. Return for now; the request will be executed again.
     Later,
 }
 
@@ -55,13 +57,13 @@ fn is_taken(name: &str) -> Refusal {
 }
 
 impl Turn<'_> {
-    /// Whether the asker waits for the word that he has that name.
+    /// Whether the requester has a pending claim to this name.
     fn claims(&self, name: &str) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
         session.and_then(|session| session.claim.as_ref()).is_some_and(|claim| claim.name == name)
     }
 
-    /// Refuses a name that somebody else has.
+    /// Refuses a name that another account holds.
     pub(crate) fn must_be_free(&mut self, name: &str) -> Result<(), Refusal> {
         if self.claims(name) {
             return Ok(()); // that is told by `take_name`
@@ -70,7 +72,7 @@ impl Turn<'_> {
         self.chat.must_be_free(self.node, account, name)
     }
 
-    /// Has the asker go by another name, if nobody else has it.
+    /// Changes the requester's nickname, if it is free.
     pub(crate) fn take_name(&mut self, name: &str) -> Result<Taken, Refusal> {
         let claim = self.chat.sessions.take_claim(self.id);
         if let Some(claim) = claim.filter(|claim| claim.name == name) {
@@ -92,7 +94,7 @@ impl Turn<'_> {
                 let session = self.chat.sessions.all.get(&self.id);
                 let seq = session.map_or(0, |session| session.past.barrier);
                 if is_freed {
-                    // Otherwise nobody would look whether he stays away again.
+                    // Otherwise the name would never expire again.
                     self.chat.guest_begins(self.node, self.now, account);
                 }
                 EventId { log: self.node.own_log(), seq }
@@ -101,7 +103,7 @@ impl Turn<'_> {
         Ok(self.wait_for(Claim { name: name.to_string(), event, before }))
     }
 
-    /// The same for somebody who has asked for it already, perhaps at another server: it is not written again.
+    /// Handles a retry of a claim, perhaps first made on another server, without writing it again.
     pub(crate) fn take_name_again(&mut self, name: &str) -> Result<Taken, Refusal> {
         if self.claims(name) {
             return self.take_name(name);
@@ -110,21 +112,22 @@ impl Turn<'_> {
         let asked = asked.filter(|(_, asked)| *asked == name).map(|(key, _)| key.event());
         match asked {
             Some(event) => Ok(self.wait_for(Claim { name: name.to_string(), event, before: None })),
-            // It was refused, or he took another one since.
+            // It was refused, or the user has changed their name since.
             None => self.must_be_free(name).map(|()| Taken::Now),
         }
     }
 
-    /// The request is carried out once more when it is settled who has that name.
+    /// Executes the request again once the claim is settled.
     fn wait_for(&mut self, claim: Claim) -> Taken {
         self.chat.claim(self.node, self.now, self.id, claim);
         self.once_more();
         Taken::Later
     }
 
-    /// Gives the asker a name that stays his, even while he goes by another one. Until then, `proved` is remembered.
+    /// Registers a name that stays the requester's even under another nickname. `proved` is kept
+    /// while the claim is pending.
     pub(crate) fn register_name(&mut self, name: &str, proved: &Proved) -> Result<Taken, Refusal> {
-        // A request that is repeated after a fail-over is known by the password, which is written last.
+        // A retry after a failover is recognised by the password, which is written last.
         let mid = self.mid.take();
         let taken = self.take_name(name);
         self.mid = mid;
@@ -140,9 +143,10 @@ impl Turn<'_> {
             }
             return Ok(Taken::Later);
         }
-        // The answer does not say which name he goes by. If the name was his before, nothing more has to be written.
+        // The response does not include the nickname. If the user already had the name, nothing
+        // more needs to be written.
         self.chat.tell_name(self.node, account);
-        // He may go by it with a suffix.
+        // The user may hold it only with a suffix.
         self.must_be_free(name)?;
         if self.rooms().registered_name(account) != Some(name) || !self.is_abreast() {
             self.keep((ACCOUNT, NAME), &name)?;
@@ -152,8 +156,9 @@ impl Turn<'_> {
 }
 
 impl Chat {
-    /// Refuses a name that somebody else has, has asked for a moment ago, or would get by this. For every way to ask:
-    /// what is refused here is not written, so that nobody is called by it later.
+    /// Refuses a name that another account holds, has just claimed, or would gain from this
+    /// request. Every way of claiming a name checks this. A refused claim is not written, so it
+    /// cannot take effect later.
     pub(super) fn must_be_free(
         &mut self,
         node: &Node,
@@ -165,7 +170,8 @@ impl Chat {
         if (is_coming || !self.rooms.is_free_for(account, name)) && !bug!(ClaimedTwice) {
             return Err(is_taken(name));
         }
-        // His own name in other letters is asked for anew, and comes behind those who go by it with a suffix.
+        // Respelling one's own name is a new claim, which sorts after those of users who have it
+        // with a suffix.
         let respells = |own: &&str| *own != name && fold(own) == fold(name);
         if let Some(own) = self.rooms.wanted_nick(account).filter(respells)
             && self.rooms.is_awaited(account, name)
@@ -179,7 +185,7 @@ impl Chat {
         Ok(())
     }
 
-    /// A session asks for a name that nobody has, as far as is known here.
+    /// Starts a session's claim to a name that is free as far as this server knows.
     pub(super) fn claim(&mut self, node: &mut Node, now: Now, id: SessionId, claim: Claim) {
         let account = self.sessions.account(id);
         if claim.event.log == node.own_log() {
@@ -191,11 +197,11 @@ impl Chat {
         }
     }
 
-    /// It is settled who has a name that a session asked for. If somebody else has it, the session's account goes back
-    /// to its former name.
+    /// Resolves a session's settled claim. If another account won, the session's account reverts to
+    /// its former name.
     ///
     /// # Errors
-    /// It is somebody else's.
+    /// Another account holds the name.
     pub(super) fn judge_claim(
         &mut self,
         node: &mut Node,
@@ -204,12 +210,12 @@ impl Chat {
         claim: Claim,
     ) -> Result<(), Refusal> {
         let (account, name) = (self.sessions.account(id), &claim.name);
-        // On another device he may have taken another one since.
+        // The user may have changed their name on another device since.
         let stands = self.rooms.wanted_nick(account) == Some(name.as_str());
         if !stands || self.rooms.is_free_for(account, name) || bug!(ClaimedTwice) {
             return Ok(());
         }
-        // Whoever has no other name goes by this one, with a suffix.
+        // An account with no other name keeps this one, with a suffix.
         let Some(nick) = claim.before.filter(|before| before != name) else { return Ok(()) };
         let body = Body::Nick(Nick { nick, before: self.nick_of(account) });
         let register = (RegisterKey::Nick(account), None);
@@ -219,8 +225,8 @@ impl Chat {
 }
 
 impl Coming {
-    /// Whether another account asked for a name with an event that is not on the disk yet: that has `durable` events of
-    /// the own log.
+    /// Whether another account has an uncommitted claim to a name. `durable` is how much of this
+    /// server's log is on disk.
     fn is_claimed(&mut self, durable: u64, account: AccountId, name: &str) -> bool {
         if self.claiming.len() >= CLAIMING_MAX {
             self.claiming.retain(|_, (seq, _)| *seq > durable);
@@ -237,8 +243,8 @@ impl Sessions {
 }
 
 impl Session {
-    /// Whether all that it wrote is on the disk, which has this many events of the own log, and the other servers have
-    /// heard what they must hear first, such as the name that it asks for.
+    /// Whether all its writes are within the `durable` part of this server's log, and the other
+    /// servers have received those that must settle first, such as a name claim.
     pub(super) fn has_settled(&self, node: &Node, durable: u64) -> bool {
         let claimed = self.claim.as_ref().map(|claim| claim.event);
         let mut settling = self.past.settling.into_iter().chain(claimed);
@@ -254,7 +260,7 @@ mod tests {
     const BOB: AccountId = AccountId::new(2);
 
     #[test]
-    fn a_name_is_claimed_until_that_is_on_the_disk() {
+    fn claim_is_pending_until_persisted() {
         let mut coming = Coming::default();
         coming.claiming.insert("tea".into(), (5, ANN));
         let claimed = [(4, BOB), (5, BOB), (4, ANN)];
@@ -263,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn at_the_bound_the_claims_that_are_on_the_disk_are_forgotten() {
+    fn persisted_claims_are_dropped_at_the_limit() {
         let claim = |seq: u64| (format!("name-{seq}"), (seq, ANN));
         let claiming = (1..CLAIMING_MAX as u64).map(claim).collect();
         let mut coming = Coming { claiming, ..Coming::default() };

@@ -1,5 +1,5 @@
-//! What a request about the whole cluster asks of its server: secrets and what stands for them, how people reach the
-//! cluster, and whether a change stands for good.
+//! Context methods for cluster-wide requests: link secrets, the cluster's addresses, and whether a
+//! change is final.
 
 use super::turn::Turn;
 use crate::chat::invitations::Invitations;
@@ -12,21 +12,21 @@ use crate::types::time::Key;
 use crate::types::token::TokenKey;
 use crate::types::vector::Vector;
 
-/// What new secrets are made for.
+/// The key derivation context for new secrets.
 const SECRETS: &str = "chatty 1 secrets of links";
 
 impl Turn<'_> {
-    /// The key that turns a secret into what may be kept on disks.
+    /// The key that hashes secrets for storage.
     pub(crate) fn token_key(&self) -> &TokenKey {
         &self.node.config.token_key
     }
 
-    /// The pass in a link, if it is of this cluster.
+    /// The pass in a link, if it belongs to this cluster.
     pub(crate) fn pass(&self, secret: &Secret) -> Option<Pass> {
         Pass::open(secret, self.token_key(), self.node.config.me.cluster)
     }
 
-    /// A secret that only the asker gets to know; the same one if he asks again, at whatever server.
+    /// A secret that only the requester learns. A retry yields the same one on any server.
     pub(crate) fn new_secret(&self) -> Secret {
         let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
         Secret::of(&self.token_key().sign(SECRETS, &asked).to_be_bytes())
@@ -50,18 +50,19 @@ impl Turn<'_> {
         &self.chat.invitations
     }
 
-    /// The asker uses an invitation: whoever comes next counts him.
+    /// Records the requester's use of an invitation, so that the next request counts it.
     pub(crate) fn note_use(&mut self, invitation: u128) {
         let account = self.account();
         self.chat.invitations.note(invitation, account);
     }
 
-    /// The servers that this one does not reach.
+    /// The servers that this one cannot reach.
     pub(crate) fn unreachable(&self) -> Vec<Slot> {
         self.node.unreachable()
     }
 
-    /// Whether this server and those that it is linked to are most of the voters: no two parts of the cluster are.
+    /// Whether this server and its linked peers form a majority of the voters. At most one side of
+    /// a partition does.
     pub(crate) fn hears_most(&self) -> bool {
         let members = self.node.members();
         let is_heard = |slot: &&Slot| **slot == members.me || self.node.is_linked(slot);
@@ -73,13 +74,14 @@ impl Turn<'_> {
         self.node.hears_all()
     }
 
-    /// Whether a register in which the first write counts stays as it is: its event is on most servers' disks and on
-    /// those of all that are linked, and this server has what these had by then. Whoever wrote it before is known here.
+    /// Whether a first-write-wins register is final: its event is on a majority of disks and on all
+    /// linked servers, and this server has everything that they had by then. Any earlier write is
+    /// therefore known here.
     pub(crate) fn is_settled(&self, register: &RegisterKey) -> bool {
         let Some(event) = self.rooms().made_by(register).map(Key::event) else { return false };
         let of: Vector = [(event.log, event.seq)].into_iter().collect();
         let broadcast = &self.node.broadcast;
-        // A disk that was rolled back counts for nothing, also here.
+        // A disk that was rolled back does not count here either.
         let counts = |peer: &&Peer| peer.standing != Standing::RolledBack;
         let mut linked = self.node.links.values().filter(counts);
         broadcast.not_replicated(&of) == 0

@@ -1,9 +1,9 @@
-//! Who watches the people of a room, and when they are told.
+//! Subscriptions to a room's member list and state, and the batching of their updates.
 //!
-//! Coming and going, joining and leaving, ranks, names, being away, pins, who may come in: any such change only marks
-//! its room or account. A second later each marked room is looked at, once for all who watch it, and they are told if
-//! it is not what they were told last. What an account alone sees, as its settings, and the list of servers are told at
-//! the same pace, to those who follow their account.
+//! A change to presence, membership, ranks, names, away status, pins or join policy only marks its
+//! room or account. A second later each marked room is evaluated once for all its subscribers, who
+//! are updated if the result differs from what they last received. Account-wide state, such as
+//! settings, and the server list are sent at the same pace to sessions that follow their account.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,49 +17,50 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::{Fact, Item, Why};
 
-/// What changes within this is told together.
+/// Changes within this interval are batched.
 const PACE: Duration = Duration::from_secs(1);
-/// A room with more people or watchers than this is big…
+/// A room with more users or subscribers than this is large.
 const BIG: usize = 200;
-/// … and looked at no more often than this.
+/// The minimum interval between updates of a large room.
 const PACE_BIG: Duration = Duration::from_secs(5);
-/// The most changed accounts that are remembered. Beyond that, every watched room is looked at.
+/// The maximum number of changed accounts remembered. Beyond it, every subscribed room is
+/// evaluated.
 const ACCOUNTS_MAX: usize = 4096;
 
-/// See the module.
+/// The room subscriptions, and what has changed since the last update.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Crowds {
     watched: BTreeMap<RoomId, Watched>,
-    /// Watched rooms in which something changed.
+    /// Subscribed rooms that changed.
     rooms: BTreeSet<RoomId>,
     /// Accounts that changed, in whatever rooms they are.
     accounts: BTreeSet<AccountId>,
-    /// Watchers that had too much to take when the others were told.
+    /// Subscribers that were backlogged when the others were updated.
     behind: BTreeSet<(SessionId, RoomId)>,
-    /// Accounts attached here for whose own devices something changed.
+    /// Local accounts whose account-wide state changed.
     own: BTreeSet<AccountId>,
-    /// Whether a server came or went.
+    /// Whether a server connected or disconnected.
     servers: bool,
-    /// When all this is looked at.
+    /// When the next updates are sent.
     look_at: Option<Time>,
 }
 
-/// A room that somebody watches.
+/// A room that has subscribers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Watched {
     sessions: BTreeSet<SessionId>,
-    /// What they were told.
+    /// The state that they last received.
     sight: Sight,
-    /// It is not looked at again before this.
+    /// The earliest time of its next update.
     next_at: Time,
 }
 
-/// What watchers see of a room.
+/// The state of a room as its subscribers see it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Sight {
-    /// How many take part in it.
+    /// The number of participants.
     people: usize,
-    /// What features show of it.
+    /// The updates that features provide for it.
     facts: Vec<Fact>,
 }
 
@@ -70,14 +71,14 @@ impl Sight {
 }
 
 impl Crowds {
-    /// Something changed in a room that its watchers see.
+    /// Marks a room as changed for its subscribers.
     pub(super) fn room_changed(&mut self, room: RoomId) {
         if self.watched.contains_key(&room) {
             self.rooms.insert(room);
         }
     }
 
-    /// Something changed of somebody that others see in all rooms he is in.
+    /// Marks an account as changed in all its rooms.
     pub(crate) fn account_changed(&mut self, account: AccountId) {
         if self.watched.is_empty() {
             return;
@@ -89,7 +90,7 @@ impl Crowds {
         self.accounts.insert(account);
     }
 
-    /// Something changed that an account alone sees, which is attached here.
+    /// Marks a local account's account-wide state as changed.
     pub(super) fn own_sight_changed(&mut self, account: AccountId) {
         self.own.insert(account);
     }
@@ -99,7 +100,7 @@ impl Crowds {
         self.watched.entry(room).or_insert_with(new).sessions.insert(id);
     }
 
-    /// A session has the room open no longer.
+    /// Unsubscribes a session that closed the room.
     pub(super) fn unwatch(&mut self, id: SessionId, room: RoomId) {
         self.behind.remove(&(id, room));
         let Some(watched) = self.watched.get_mut(&room) else { return };
@@ -110,7 +111,7 @@ impl Crowds {
         }
     }
 
-    /// Sees to it that what is marked is looked at.
+    /// Schedules an update if anything is marked.
     fn set_timer(&mut self, now: Time) {
         let is_marked = self.servers
             || !self.rooms.is_empty()
@@ -126,7 +127,7 @@ impl Crowds {
         self.look_at
     }
 
-    /// `open` is who has which room open.
+    /// `open` lists the sessions that have each room open.
     pub(super) fn assert_invariants(&self, open: &BTreeMap<RoomId, BTreeSet<SessionId>>) {
         for (room, watched) in &self.watched {
             let has_open = open.get(room).is_some_and(|open| watched.sessions.is_subset(open));
@@ -138,7 +139,7 @@ impl Crowds {
 }
 
 impl Chat {
-    /// Marks what changed since the last tick: who came and went, and since when they are gone.
+    /// Marks the presence changes since the last tick, and records when users went offline.
     pub(crate) fn look_around(&mut self, now: Now) {
         for (account, room) in self.presence.take_moved(now) {
             match room {
@@ -154,14 +155,14 @@ impl Chat {
         self.sessions.crowds.set_timer(now.time);
     }
 
-    /// A server came or went.
+    /// Marks the server list as changed.
     pub(crate) fn servers_changed(&mut self) {
-        // Without anybody to tell there is nothing to wake up for.
+        // Without followers there is no reason to wake up.
         let is_followed = self.sessions.following().next().is_some();
         self.sessions.crowds.servers = is_followed;
     }
 
-    /// Tells what is marked, if it is time to.
+    /// Sends the updates for everything marked, when due.
     pub(crate) fn crowds_timeout(&mut self, node: &mut Node, now: Now) {
         self.look_around(now);
         if self.sessions.crowds.look_at.take_if(|at| *at <= now.time).is_none() {
@@ -185,13 +186,13 @@ impl Chat {
         self.sessions.crowds.set_timer(now.time);
     }
 
-    /// The watched rooms in which something or somebody changed.
+    /// Takes the subscribed rooms that changed or contain a changed account.
     fn take_rooms(&mut self) -> BTreeSet<RoomId> {
         let accounts = std::mem::take(&mut self.sessions.crowds.accounts);
         let mut rooms = std::mem::take(&mut self.sessions.crowds.rooms);
         let watched = self.sessions.crowds.watched.iter();
         let has_any = |room: RoomId, people: usize| {
-            // Through the fewer of both: there may be thousands of either.
+            // Iterate over the smaller set, since either may have thousands of entries.
             if people < accounts.len() {
                 let mut people = self.rooms.members(room).chain(self.presence.in_room(room));
                 return people.any(|account| accounts.contains(&account));
@@ -229,7 +230,7 @@ impl Chat {
         }
     }
 
-    /// Tells what the others were told to those who have taken what they were owed.
+    /// Brings lagging subscribers up to date once their backlog has drained.
     fn tell_behind(&mut self, node: &mut Node) {
         let behind = std::mem::take(&mut self.sessions.crowds.behind);
         let (waits, ready): (BTreeSet<_>, BTreeSet<_>) =
@@ -253,7 +254,7 @@ impl Chat {
         Sight { people, facts: features::sight(self, room) }
     }
 
-    /// Tells sessions of an account what it alone sees.
+    /// Sends an account's account-wide state to these sessions.
     pub(super) fn tell_own_sight(
         &mut self,
         node: &mut Node,
@@ -272,7 +273,7 @@ impl Chat {
 }
 
 impl Turn<'_> {
-    /// Tells the asker the people of a room that he has open, and from now on when they change.
+    /// Sends the requester the member list of an open room, and subscribes them to changes.
     pub(crate) fn watch(&mut self, room: RoomId) -> Result<(), Refusal> {
         let session = self.chat.sessions.all.get(&self.id);
         if !session.is_some_and(|session| session.rooms.contains_key(&room)) {
@@ -280,8 +281,8 @@ impl Turn<'_> {
             return Err((Why::Forbidden, why.into()));
         }
         self.chat.look_around(self.now);
-        // When a server dies thousands come at once: the first pays for looking, the others are told the same,
-        // and what changed since with all who watch.
+        // After a server failure thousands subscribe at once. The first pays for the snapshot. The
+        // others get the same one, and later changes with the regular update.
         let watched = self.chat.sessions.crowds.watched.get(&room);
         let sight = match watched.map(|watched| watched.sight.clone()) {
             Some(sight) => sight,
@@ -300,7 +301,7 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// The asker is away, or back.
+    /// Sets the requester's away status.
     pub(crate) fn say_away(&mut self, why: Option<String>) {
         let account = self.account();
         self.chat.say_away(self.now, account, why);
@@ -313,7 +314,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "accounts that changed over their bound")]
-    fn more_accounts_than_are_remembered_break_a_rule() {
+    fn too_many_changed_accounts_violate_invariant() {
         let accounts = (0..=ACCOUNTS_MAX as u128).map(AccountId::new).collect();
         Crowds { accounts, ..Crowds::default() }.assert_invariants(&BTreeMap::new());
     }

@@ -1,11 +1,11 @@
-//! Showing events: to whom, whether late, and what happens when a client is slow.
+//! Event fan-out: who receives an event, whether it is late, and how slow clients are handled.
 //!
-//! A line is shown when it is on this server's disk. Its item is made once for all sessions that
-//! see it alike. A session whose queue is full loses lines, not the connection: when it has room
-//! again it is told in which rooms ([`Gap`]) and reads them.
+//! An entry is delivered once it is on this server's disk. Its item is built once for all sessions
+//! that see it identically. A session whose queue is full loses entries, not its connection. Once
+//! the queue drains, it is told which rooms are affected ([`Gap`]) and refetches them.
 //!
-//! How an event becomes a line goes by its kind, here and in `changes.rs`. What else follows from one that a feature
-//! wrote stands in the feature's file.
+//! An event's kind determines how it becomes a timeline entry, here and in `change_dedup.rs`. Other
+//! effects of a feature's event are in the feature's file.
 
 use std::collections::BTreeSet;
 
@@ -26,15 +26,15 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::types::vector::Vector;
 use crate::wire::session::{ClosedWhy, Gap, Item, Line, Moved, Named, RoomClosed, Shown};
 
-/// A line this much older than the newest one shown is marked late: 1 second.
+/// An entry this much older than the newest one shown is marked late.
 const LATE_MS: u64 = 1000;
 
-/// A line and who sees it.
+/// A timeline entry and its audience.
 #[derive(Clone, Debug)]
 pub(super) struct RoomLine {
     line: Line,
     audience: Option<Audience>,
-    /// Where it stood before, if it moved.
+    /// Its previous position, if it moved.
     from: Option<Key>,
 }
 
@@ -44,7 +44,7 @@ impl RoomLine {
         Self::with(line, body.as_ref())
     }
 
-    /// The same, for whoever has read what the event says.
+    /// Like `of`, with the body already decoded.
     fn with(line: Line, body: Option<&Body>) -> Self {
         let audience = match body {
             Some(
@@ -79,7 +79,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// An event is on the disk: it is shown and remembered.
+    /// Delivers and caches an event that has reached the disk.
     pub(crate) fn on_durable(
         &mut self,
         node: &mut Node,
@@ -99,7 +99,7 @@ impl Chat {
         }
         let from = match outcome {
             Outcome::Alias { of } => {
-                // The line is there, in its place.
+                // The message is already in the timeline.
                 self.sessions.newest.lines.alias(of, line.key());
                 return;
             }
@@ -110,7 +110,8 @@ impl Chat {
         let shown = RoomLine { from, ..RoomLine::with(line, body.as_ref()) };
         let news = self.news(&shown.line, body.as_ref());
         if let News::Repetition { of } = news {
-            // Somebody who is told it by another server need not be told the first one here.
+            // A client that got this duplicate from another server does not need the original from
+            // this one.
             self.sessions.newest.lines.alias(of, shown.line.key());
             return;
         }
@@ -120,7 +121,7 @@ impl Chat {
         }
     }
 
-    /// What is to be shown of an event, after those that were shown.
+    /// Decides what to show for an event, given those already shown.
     fn news(&mut self, line: &Line, body: Option<&Body>) -> News {
         let register = body.and_then(|body| register_of(line.event.room, body));
         let Some(register) = register else { return News::Change };
@@ -128,15 +129,15 @@ impl Chat {
         self.sessions.newest.changes.note(register, line, winner)
     }
 
-    /// Shows a line to everybody who is to see it, and remembers it for those who come; later, if it is not to be
-    /// shown yet.
+    /// Delivers an entry to its audience and caches it for clients that attach later, unless it
+    /// must be withheld for now.
     fn show_to_all(&mut self, node: &mut Node, now: Now, shown: &RoomLine) {
         if shown.audience.is_some() && !self.withheld.keep_back(node, &shown.line, shown.from) {
             self.show_now(node, now, shown);
         }
     }
 
-    /// Shows a line that was kept back.
+    /// Delivers an entry that was withheld.
     pub(crate) fn show_kept_back(
         &mut self,
         node: &mut Node,
@@ -162,7 +163,7 @@ impl Chat {
         self.sessions.newest.lines.push(shown.line.clone(), audience, shown.from);
     }
 
-    /// Shows a line to everybody who shares a room with whoever wrote it.
+    /// Delivers an entry to everyone who shares a room with its author.
     pub(super) fn show_to_neighbours(&mut self, node: &mut Node, now: Now, line: Line) {
         let actor = line.event.actor;
         let open = self.sessions.here.rooms.iter();
@@ -195,7 +196,7 @@ impl Chat {
         }
     }
 
-    /// An account goes by another name now: its sessions are told.
+    /// Sends an account's new nickname to its sessions.
     pub(crate) fn tell_name(&mut self, node: &mut Node, account: AccountId) {
         let nick = self.nick_of(account);
         let ids: Vec<SessionId> = self.sessions.here.of(account).collect();
@@ -223,7 +224,7 @@ impl Chat {
         self.rooms.nick(account).unwrap_or_else(|| "guest".into())
     }
 
-    /// Shows a line to sessions that are live.
+    /// Delivers an entry to live sessions.
     fn show(&mut self, node: &mut Node, now: Now, mut ids: Vec<SessionId>, shown: &RoomLine) {
         let key = shown.line.key();
         let room = shown.line.event.room;
@@ -241,8 +242,8 @@ impl Chat {
             if !session.is_live() {
                 return false;
             }
-            // Once a line is lost all are, until the client knows: a later line of the same log in
-            // another room would raise its cursor above the lost one.
+            // After one entry is dropped, drop all until the client is told. A later entry of the
+            // same log in another room would otherwise advance its cursor past the lost one.
             if session.owed.queue.bytes() + cost > limit || !session.owed.gapped.is_empty() {
                 fell_behind |= session.owed.gapped.is_empty();
                 let least = session.owed.gapped.entry(room).or_insert(key);
@@ -276,7 +277,7 @@ impl Chat {
         }
     }
 
-    /// Shows a line to one session, attached or attaching, if it is for it.
+    /// Delivers an entry to one attached or attaching session, if it is in the audience.
     pub(super) fn show_to(&mut self, node: &mut Node, now: Now, id: SessionId, shown: &RoomLine) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         let room = shown.line.event.room;
@@ -297,8 +298,8 @@ impl Chat {
         }
     }
 
-    /// Shows a session the recent lines from a place on that its cursor does not cover; false if
-    /// some of them are not kept any more.
+    /// Delivers the cached entries from a position on that the session's cursor does not cover.
+    /// Returns false if some have been evicted.
     pub(super) fn show_from(
         &mut self,
         node: &mut Node,
@@ -322,7 +323,7 @@ impl Chat {
         true
     }
 
-    /// This many bytes left for a client: there may be room to say what it lost.
+    /// Accounts for bytes sent to a client, and reports any gaps once its queue has space.
     pub(crate) fn on_drained(&mut self, node: &mut Node, id: SessionId, bytes: usize) {
         let limit = node.config.limits.session_queue_bytes;
         let told = self.sessions.told;
@@ -342,7 +343,7 @@ impl Chat {
         }
     }
 
-    /// Says that lines of a room were left out, and how it can be read again.
+    /// Reports that entries of a room were dropped, and how to refetch them.
     pub(crate) fn tell_gap(&mut self, node: &mut Node, id: SessionId, room: RoomId, since: Key) {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;
@@ -352,13 +353,13 @@ impl Chat {
     }
 }
 
-/// Notes a line in its room; tells whether it is late there.
+/// Records an entry's position in its room, and returns whether it is late.
 fn place(view: &mut View, key: Key, horizon_ms: u64) -> bool {
     if view.newest.hlc.ms() > horizon_ms {
         view.newest = Key::MIN; // this server's clock was ahead, and is mended
     }
     let late = key.hlc.ms().saturating_add(LATE_MS) < view.newest.hlc.ms();
-    // A stamp far ahead of the clock must not make all that follows late.
+    // A timestamp far ahead of the clock must not make everything after it late.
     if key > view.newest && key.hlc.ms() <= horizon_ms {
         view.newest = key;
     }

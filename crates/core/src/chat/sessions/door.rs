@@ -1,12 +1,14 @@
-//! Who may come in at all: by which door, with which invitation, and who is suspended.
+//! Admission to the cluster: listener policy, invitations and suspensions.
 //!
-//! Each door says whether people without an account are let in there. Where they are not, an invitation is shown
-//! before the attach. A link that makes an owner is shown in the same way: somebody has to be the first.
+//! Each listener either admits or refuses users without an account. Where it refuses them, the
+//! client presents an invitation before the attach. An owner link is presented the same way,
+//! because someone has to be first.
 //!
-//! An invitation counts as used as soon as the account is made, and that is on the disk before the welcome. So somebody
-//! who hangs up in between has used it. If it were written at the welcome, a server that died just then would let one
-//! more person in, and the other servers would count the newcomer later.
-//! The use is not given back either: whoever hangs up each time could make any number of accounts with a link for one.
+//! An invitation counts as used as soon as the account is created, and that is persisted before the
+//! welcome. A client that disconnects in between has therefore used it. If the use were written at
+//! the welcome, a server crashing just then would admit one user too many, whom the other servers
+//! would count later. The use is not refunded either, or a client could create unlimited accounts
+//! with a single-use link by disconnecting each time.
 
 use super::refuse::{No, SESSION, refusal};
 use crate::chat::Chat;
@@ -23,19 +25,19 @@ use crate::types::time::Now;
 use crate::types::token::AddressHash;
 use crate::wire::session::{Asked, Attach, Why};
 
-/// What is known of a client before it has said who it is.
+/// What is known about a client before it identifies itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Door {
     guests: Guests,
-    /// Its address, under which tries at passwords are counted.
+    /// Its address, used to throttle password attempts.
     pub(super) from: AddressHash,
-    /// The same, if it is not an address that many people share.
+    /// The same address, unless it is a shared one.
     own: Option<AddressHash>,
-    /// The link that it showed, until that is used.
+    /// The link that it presented, until redeemed.
     shown: Option<Shown>,
 }
 
-/// The link that somebody without an account has.
+/// The link presented by a user without an account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Shown {
     Invitation(u128),
@@ -50,7 +52,7 @@ impl Shown {
     }
 }
 
-/// Whether that is an invitation shown before the attach.
+/// Whether this request presents an invitation before the attach.
 pub(super) fn is_invitation(asked: &Asked) -> bool {
     asked.number == UseInvitation::NUMBER
 }
@@ -60,7 +62,7 @@ fn turned_away((why, reason): Refusal) -> No {
 }
 
 impl Chat {
-    /// By which door a client came.
+    /// Records a client's address and its listener's guest policy.
     pub(crate) fn on_came(&mut self, node: &Node, id: SessionId, came: Came) {
         let hash = |from| node.config.token_key.address(from);
         let (from, own) = (came.from.map(hash), came.from.filter(|from| is_known(*from)).map(hash));
@@ -70,7 +72,7 @@ impl Chat {
         }
     }
 
-    /// A client shows an invitation before the attach. What is wrong with it is told when it attaches.
+    /// Records an invitation presented before the attach. Any error is reported at the attach.
     pub(super) fn show_invitation(&mut self, node: &Node, id: SessionId, asked: &Asked) {
         let shown = postcard::take_from_bytes::<UseInvitation>(&asked.what).ok();
         let shown = shown.and_then(|(shown, _)| Shown::read(&shown.secret, node));
@@ -79,7 +81,7 @@ impl Chat {
         }
     }
 
-    /// Whether a client may attach through this door.
+    /// Checks that a client can attach on its listener.
     pub(super) fn check_door(
         &mut self,
         node: &Node,
@@ -112,8 +114,8 @@ impl Chat {
         }
     }
 
-    /// An account is made for whoever showed an invitation: it is used now. Others may have used it since it was
-    /// shown.
+    /// Redeems the presented invitation as the account is created. Others may have used it up since
+    /// it was presented.
     pub(super) fn use_shown(&mut self, node: &mut Node, now: Now, id: SessionId) -> Result<(), No> {
         let Some(session) = self.sessions.all.get_mut(&id) else { return Ok(()) };
         let (account, shown) = (session.account, session.client.door.shown.take());
@@ -128,7 +130,7 @@ impl Chat {
         Ok(())
     }
 
-    /// Remembers where somebody came from, and tells the other servers.
+    /// Records a user's address and broadcasts it to the other servers.
     pub(super) fn note_address(&mut self, now: Now, id: SessionId) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let (account, from) = (session.account, session.client.door.own);
@@ -137,7 +139,7 @@ impl Chat {
         }
     }
 
-    /// Why an account does not come in, if it is suspended.
+    /// The refusal for a suspended account.
     pub(super) fn suspended(&self, now_ms: u64, account: AccountId) -> Option<No> {
         let why = suspend::suspension(&self.rooms, now_ms, account)?;
         Some(refusal(SESSION, Why::Forbidden, why))

@@ -1,4 +1,4 @@
-//! Which sessions are looked at again, and when.
+//! Tracks which sessions need attention, and when.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -6,38 +6,37 @@ use std::time::Duration;
 use crate::types::id::SessionId;
 use crate::types::time::Time;
 
-/// See the module.
+/// The blocked sessions and the per-session timers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Due {
     /// Sessions with something that waits for the disk or for other servers.
     pub(super) blocked: BTreeSet<SessionId>,
-    /// Sessions that may have no account yet, and when it is looked whether they still ask.
+    /// Sessions that may have no account yet, by the time of their idle check.
     strangers: BTreeSet<(Time, SessionId)>,
     /// When each live session gets a newer token.
     pub(super) tokens: BTreeSet<(Time, SessionId)>,
 }
 
 impl Due {
-    /// When the next stranger or token is due.
+    /// When the next idle check or token is due.
     pub(super) fn next_deadline(&self) -> Option<Time> {
         let token = self.tokens.first().map(|(at, _)| *at);
         let stranger = self.strangers.first().map(|(at, _)| *at);
         [token, stranger].into_iter().flatten().min()
     }
 
-    /// Then it is looked whether a session without an account still asks.
+    /// Schedules the idle check of a session without an account.
     pub(super) fn stranger_later(&mut self, id: SessionId, at: Time) {
         self.strangers.insert((at, id));
     }
 
-    /// The next session of which it is time to look at that.
+    /// The next session whose idle check is due.
     pub(super) fn take_stranger(&mut self, now: Time) -> Option<SessionId> {
         take(&mut self.strangers, now)
     }
 
-    /// The next token of a session is due after so long. The moments are a twentieth of a period
-    /// apart, so that 20,000 sessions are a little work now and then, and neither much at once nor a
-    /// turn of the loop each.
+    /// Schedules a session's next token. Times are rounded to a twentieth of the period, so that
+    /// 20,000 sessions cause small batches of work, not one spike or one loop iteration each.
     pub(super) fn token_later(&mut self, id: SessionId, now: Time, period: Duration) {
         let step = u64::try_from(period.as_micros() / 20).unwrap_or(u64::MAX).max(1);
         let at = (now + period).as_micros().div_ceil(step).saturating_mul(step);

@@ -1,8 +1,10 @@
-//! Programs of the first release work out a room's id from its name. A room may have been renamed, made again, or spelt
-//! otherwise. Then their sessions are shown it under the name that the person typed, and the id of that name.
+//! Room ID translation for first-release clients, which derive a room's ID from its name. If a room
+//! was renamed, recreated or spelled differently, their sessions see it under the name that the
+//! user typed and the ID derived from that.
 //!
-//! This is the one place where ids are translated: in what such a session is told, and back in what it asks. It is
-//! shown each room once: if it opens a room again under another name, the one under the first name is closed.
+//! This is the only place where IDs are translated, both in what such a session receives and in
+//! what it requests. It sees each room once: opening a room under a second name closes it under the
+//! first.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,20 +20,22 @@ use crate::wire::session::{
     ClosedWhy, FEATURES_SINCE, Item, Line, Moved, ROOMS_OPEN_MAX, RoomClosed, Shown,
 };
 
-/// The most rooms that a session is shown under other ids: those it has open, and as many that it only asked for.
+/// The maximum number of aliases per session: one for each open room, and as many again for rooms
+/// that it only queried.
 const EXPECTED_MAX: usize = 2 * ROOMS_OPEN_MAX;
 
-/// How a session knows rooms.
+/// How a session identifies rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Knows {
-    /// By the ids that it is told.
+    /// By the IDs that the server sends.
     Ids,
-    /// By the ids of their names: these rooms under such an id and name instead of their own.
+    /// By IDs derived from names. The listed rooms appear under this ID and name instead of their
+    /// own.
     Names(BTreeMap<RoomId, (RoomId, String)>),
 }
 
 impl Knows {
-    /// How a program of that minor version does.
+    /// The addressing used by a client of this minor version.
     pub(super) const fn of(minor: u16) -> Self {
         if minor < FEATURES_SINCE { Self::Names(BTreeMap::new()) } else { Self::Ids }
     }
@@ -54,7 +58,7 @@ impl Knows {
         }
     }
 
-    /// Puts the ids into an item that the session expects.
+    /// Replaces the room IDs in an item with those that the session expects.
     fn translate(&self, item: &mut Item) {
         if *self == Self::Ids {
             return;
@@ -96,7 +100,8 @@ impl Knows {
 }
 
 impl Session {
-    /// Whether its program can read a [`Fact`](crate::wire::session::Fact), as none of the first release can.
+    /// Whether its client can decode a [`Fact`](crate::wire::session::Fact), which first-release
+    /// clients cannot.
     pub(super) fn reads_facts(&self) -> bool {
         self.client.knows == Knows::Ids
     }
@@ -108,7 +113,7 @@ impl Session {
 }
 
 impl Sessions {
-    /// Lines that a client names, with the ids that rooms have here.
+    /// Translates the room IDs in a client's entry references to the real ones.
     pub(super) fn meant(&self, id: SessionId, lines: &[(RoomId, Key)]) -> Vec<(RoomId, Key)> {
         let Some(Knows::Names(told)) = self.all.get(&id).map(|session| &session.client.knows)
         else {
@@ -121,7 +126,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Whether a program of the first release that asks for a room by that name can be shown it as all others are.
+    /// Whether a first-release client that uses this name for a room needs no translation.
     fn is_expected(&self, room: RoomId, name: &str) -> bool {
         if self.rooms.are_as_founded() && name.is_ascii() {
             return true;
@@ -130,7 +135,8 @@ impl Chat {
         is_called_so(name) && self.rooms.name(room).is_none_or(is_called_so)
     }
 
-    /// A session means that room by that name. What it has open keeps the name under which it was opened.
+    /// Records that a session uses this name for a room. An open room keeps the name under which it
+    /// was opened.
     pub(super) fn expect(&mut self, id: SessionId, room: RoomId, name: &str) {
         if self.sessions.all.get(&id).is_none_or(|session| session.client.knows == Knows::Ids) {
             return;
@@ -156,8 +162,8 @@ impl Chat {
         }
     }
 
-    /// A session is about to be shown a room as open under that name. Whatever it had open of that room under
-    /// another name, or under that name of another room, is closed.
+    /// Prepares to open a room under this name: closes the same room under another name, and
+    /// another room under this name.
     pub(super) fn open_under(&mut self, node: &mut Node, id: SessionId, room: RoomId, name: &str) {
         let told = RoomId::public(name);
         let Some(session) = self.sessions.all.get(&id) else { return };
@@ -179,9 +185,9 @@ impl Chat {
         self.expect(id, room, name);
     }
 
-    /// Hands an item to sessions, with the ids of rooms that each expects.
+    /// Sends an item to sessions, translating room IDs for those that need it.
     pub(super) fn hand_out(&self, node: &mut Node, ids: Vec<SessionId>, item: Item, cost: usize) {
-        // A list has rooms that its asker never named.
+        // A list contains rooms that the requester never named.
         let is_list = matches!(item, Item::Rooms(_));
         if self.sessions.here.expecting.is_empty() && !is_list {
             node.say(Output::Deliver { sessions: ids, item: Arc::new(item), cost });

@@ -1,13 +1,15 @@
-//! Sessions that follow what their accounts have: each is told all of it, and then each change.
+//! Sessions that follow their account: each receives all its conversations, and then every change.
 //!
-//! The settings of the account and the servers are told first; `crowd.rs` tells when they change.
+//! The account's settings and the server list are sent first; `subscriptions.rs` sends their
+//! changes.
 //!
-//! Changes gather for a moment, and then each session is told how its conversations are. An index says which sessions a
-//! room concerns, so nobody goes through all accounts. For a session that does not take what it is told, the changes
-//! wait until it does.
+//! Changes are batched briefly, and then each session receives the current state of its affected
+//! conversations. An index from rooms to sessions avoids scanning all accounts. Updates for a
+//! backlogged session wait until it drains.
 //!
-//! What is new in a room is counted from its last lines: see `follow/count.rs`. The first answer waits for a short
-//! while until they are read from the disk. It names the rooms that are not read by then, and tells them later.
+//! Unread counts come from each room's recent history: see `follow/unread.rs`. The initial response
+//! waits briefly for that to load from disk. It lists the rooms that are still loading, whose state
+//! follows later.
 
 mod count;
 mod tell;
@@ -28,54 +30,54 @@ use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::{Item, Line, Plain};
 
-/// Changes are told no more often than this.
+/// The minimum interval between batches of changes.
 const TICK: Duration = Duration::from_millis(250);
-/// How long the first answer waits for what is read from the disk.
+/// How long the initial response waits for the disk.
 const FIRST_WAIT: Duration = Duration::from_secs(2);
 
-/// See the module.
+/// The following sessions and their pending updates.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Followers {
     all: BTreeMap<SessionId, Follower>,
-    /// The sessions that a room concerns.
+    /// The sessions interested in each room.
     in_room: BTreeMap<RoomId, BTreeSet<SessionId>>,
-    /// Rooms that have changed since changes were last told…
+    /// Rooms that changed since the last batch.
     changed: BTreeSet<RoomId>,
-    /// … and those that have changed for one account.
+    /// Rooms that changed for a single account since the last batch.
     changed_for: BTreeSet<(AccountId, RoomId)>,
-    /// Accounts whose settings have changed since then.
+    /// Accounts whose settings changed since the last batch.
     resettled: BTreeSet<AccountId>,
-    /// Sessions that can be told something now. One that is gone may still be named.
+    /// Sessions that are ready for an update. Ended sessions may still be listed.
     due: VecDeque<SessionId>,
-    /// When each first answer stops waiting.
+    /// The deadline of each initial response.
     waits: BTreeSet<(Time, SessionId)>,
-    /// When changes were told last.
+    /// When the last batch was sent.
     told_at: Time,
-    /// When to look again who can be told something.
+    /// When to send updates next.
     look_at: Option<Time>,
 }
 
-/// A session that follows.
+/// A session that follows its account.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Follower {
-    /// The account with its settings: they decide what is new to it.
+    /// The account and its settings, which determine what is unread.
     reader: Arc<Reader>,
-    /// Its request, while that is not answered, and how long the answer may wait.
+    /// Its unanswered request, and the deadline for the response.
     asked: Option<(RequestId, Time)>,
-    /// All rooms and conversations of the account, as far as they are known here.
+    /// All of the account's conversations that are known here.
     rooms: BTreeSet<RoomId>,
-    /// Those of them that it has yet to be told of…
+    /// Those whose state has yet to be sent.
     owed: BTreeSet<RoomId>,
-    /// … and those that it is told of once their lines are read.
+    /// Those whose state is sent once their history has loaded.
     unread: BTreeSet<RoomId>,
-    /// Those in which only the count has changed: nothing was said there.
+    /// Those whose count changed without any new message.
     recounted: BTreeSet<RoomId>,
     /// Whether it is in `Followers::due`.
     is_due: bool,
 }
 
 impl Follower {
-    /// Whether its first answer waits for the disk.
+    /// Whether its initial response is waiting for the disk.
     fn waits(&self, now: Time) -> bool {
         !self.unread.is_empty() && self.asked.is_some_and(|(_, until)| until > now)
     }
@@ -116,7 +118,7 @@ impl Followers {
         }
     }
 
-    /// A room concerns a session.
+    /// Adds a room to a session's interests.
     fn enter(&mut self, id: SessionId, room: RoomId) {
         if let Some(follower) = self.all.get_mut(&id)
             && follower.rooms.insert(room)
@@ -125,7 +127,7 @@ impl Followers {
         }
     }
 
-    /// It does not any more; tells whether it did.
+    /// Removes a room from a session's interests, and returns whether it was there.
     fn leave(&mut self, id: SessionId, room: RoomId) -> bool {
         let known = self.all.get_mut(&id).is_some_and(|follower| follower.rooms.remove(&room));
         if known {
@@ -142,13 +144,13 @@ impl Followers {
         }
     }
 
-    /// Something has changed, and is told when it is time.
+    /// Schedules the next batch.
     fn look_later(&mut self, now: Time) {
         let at = now.max(self.told_at + TICK);
         self.look_at = Some(self.look_at.map_or(at, |before| before.min(at)));
     }
 
-    /// A session is to be told how a room is.
+    /// Marks a room's state as needing to be sent to a session.
     fn owe(&mut self, now: Time, id: SessionId, room: RoomId) {
         let Some(follower) = self.all.get_mut(&id) else { return };
         if !follower.unread.contains(&room) {
@@ -159,7 +161,7 @@ impl Followers {
         }
     }
 
-    /// The same where nothing was said.
+    /// Like `mark_stale`, when only the count changed.
     fn owe_count(&mut self, now: Time, id: SessionId, room: RoomId) {
         if let Some(follower) = self.all.get_mut(&id) {
             follower.recounted.insert(room);
@@ -171,7 +173,7 @@ impl Followers {
         self.all.get_mut(&id)?.owed.pop_first()
     }
 
-    /// The lines of a room are read; tells whether a first answer waited for nothing else.
+    /// Handles a room's loaded history. Returns whether that unblocked an initial response.
     fn was_read(&mut self, now: Time, room: RoomId) -> bool {
         let ids: Vec<SessionId> = self.in_room.get(&room).into_iter().flatten().copied().collect();
         let mut is_first = false;
@@ -190,7 +192,7 @@ impl Followers {
         is_first
     }
 
-    /// First answers that have waited long enough are due; tells whether there are any.
+    /// Makes timed-out initial responses due, and returns whether there were any.
     fn end_waits(&mut self, now: Time) -> bool {
         let mut any = false;
         while let Some((until, id)) = self.waits.first().copied()
@@ -203,7 +205,7 @@ impl Followers {
         any
     }
 
-    /// A session was told what there is; tells which request is done with that.
+    /// Notes that a session was updated, and returns the request that this completes, if any.
     fn was_told(&mut self, now: Time, id: SessionId) -> Option<RequestId> {
         let follower = self.all.get_mut(&id)?;
         if !follower.owed.is_empty() {
@@ -229,18 +231,18 @@ impl Followers {
 }
 
 impl Sessions {
-    /// Sessions that asked to be told what their accounts have.
+    /// The sessions that follow their account.
     pub(crate) fn following(&self) -> impl Iterator<Item = SessionId> + '_ {
         self.followers.all.keys().copied()
     }
 
-    /// The sessions of an account that follow what it has.
+    /// The following sessions of an account.
     pub(super) fn followers_of(&self, account: AccountId) -> Vec<SessionId> {
         let follows = |id: &SessionId| self.all.get(id).is_some_and(|s| s.follows);
         self.here.of(account).filter(follows).collect()
     }
 
-    /// A session is over.
+    /// Removes a session that has ended.
     pub(super) fn unfollow(&mut self, id: SessionId) {
         self.followers.remove(id);
         if let Some(session) = self.all.get_mut(&id) {
@@ -250,14 +252,14 @@ impl Sessions {
 }
 
 impl Turn<'_> {
-    /// Tells the asker all that his account has, and each change of it from then on. That is the answer.
+    /// Responds with all of the requester's conversations, and subscribes them to changes.
     pub(crate) fn follow(&mut self) {
         self.chat.follow(self.node, self.now, self.id, self.request);
     }
 }
 
 impl Chat {
-    /// Tells sessions a fact.
+    /// Sends an update to sessions.
     pub(crate) fn tell<T: Tell>(&mut self, node: &mut Node, sessions: Vec<SessionId>, fact: &T) {
         self.deliver_answer(node, sessions, Item::Fact(fact.fact()));
     }
@@ -265,7 +267,7 @@ impl Chat {
     fn follow(&mut self, node: &mut Node, now: Now, id: SessionId, request: RequestId) {
         let before = self.sessions.followers.remove(id);
         if let Some((asked, _)) = before.and_then(|follower| follower.asked) {
-            // It is told all of it once more.
+            // Complete the earlier request, since everything is sent again.
             self.answer(node, id, Item::Done(Plain { request: asked }));
         }
         let Some(session) = self.sessions.all.get_mut(&id).filter(|s| s.is_live()) else { return };
@@ -285,7 +287,7 @@ impl Chat {
             }
         }
         self.sessions.followers.insert(id, follower);
-        // What is muted is known before anything calls.
+        // Send mute settings before anything that could trigger a notification.
         self.tell_own_sight(node, account, &[id]);
         let servers = self.servers_seen(node);
         self.tell(node, vec![id], &servers);
@@ -293,8 +295,8 @@ impl Chat {
         self.tell_followers(node, now);
     }
 
-    /// An event is on the disk, and its register is written. What follows from one that a feature wrote stands in the
-    /// feature's file.
+    /// Handles an event that is persisted and applied to its register. The effects of a feature's
+    /// event are in the feature's file.
     pub(crate) fn follow_event(&mut self, node: &Node, now: Now, entry: &Entry, outcome: Outcome) {
         let event = &entry.event;
         let (room, actor) = (event.room, event.actor);
@@ -305,7 +307,8 @@ impl Chat {
             }
             Direct::KIND => {
                 self.count_line(node, entry, outcome);
-                // It may be the first: then the room concerns nobody yet.
+                // This may be the first message, in which case no session is indexed for the room
+                // yet.
                 let other = self.rooms.direct_with(room, actor);
                 for account in [Some(actor), other].into_iter().flatten() {
                     self.changed_for(now, account, room);
@@ -320,7 +323,7 @@ impl Chat {
             }
             RoomCreate::KIND => {
                 self.sessions.coming.creating.remove(&room);
-                // Whoever is a member may have been told so before the room's name came.
+                // A membership may have arrived before the room's name.
                 self.changed(now, room);
                 self.sessions.crowds.room_changed(room);
             }
@@ -328,7 +331,7 @@ impl Chat {
         }
     }
 
-    /// An account made that setting, or took it back: something else is new to it.
+    /// Handles a changed setting, which may alter the account's unread counts.
     pub(super) fn follow_settings(&mut self, now: Now, account: AccountId, setting: &[u8]) {
         self.tails.learn(setting);
         if !self.sessions.followers_of(account).is_empty() {
@@ -338,7 +341,7 @@ impl Chat {
         }
     }
 
-    /// A message counts from now on, unless it is kept back.
+    /// Counts a message as unread from now on, unless it is withheld.
     fn count_line(&mut self, node: &Node, entry: &Entry, outcome: Outcome) {
         let line = Line { origin: entry.log.origin, event: entry.event.clone() };
         if !self.withheld.has(node, &line) {
@@ -346,7 +349,7 @@ impl Chat {
         }
     }
 
-    /// An account goes by another name: whoever has a conversation with it sees that.
+    /// Updates the direct conversations of an account whose nickname changed.
     pub(crate) fn follow_name(&mut self, now: Now, account: AccountId) {
         if self.sessions.followers.all.is_empty() {
             return;
@@ -357,7 +360,7 @@ impl Chat {
         }
     }
 
-    /// Something has changed in a room.
+    /// Marks a room as changed.
     pub(crate) fn changed(&mut self, now: Now, room: RoomId) {
         let followers = &mut self.sessions.followers;
         if followers.in_room.contains_key(&room) {
@@ -366,7 +369,7 @@ impl Chat {
         }
     }
 
-    /// Something has changed in a room for one account alone.
+    /// Marks a room as changed for one account.
     pub(crate) fn changed_for(&mut self, now: Now, account: AccountId, room: RoomId) {
         if !self.sessions.followers_of(account).is_empty() {
             let followers = &mut self.sessions.followers;
@@ -375,7 +378,7 @@ impl Chat {
         }
     }
 
-    /// The last lines of a room are here.
+    /// Handles a room's recent history once it has loaded.
     pub(crate) fn on_tail(&mut self, node: &mut Node, now: Now, room: RoomId) {
         if self.sessions.followers.was_read(now.time, room) {
             self.tell_followers(node, now);
@@ -389,7 +392,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "a room knows whom it concerns")]
-    fn a_follower_of_whom_his_room_does_not_know_breaks_a_rule() {
+    fn follower_missing_from_room_index_violates_invariant() {
         let mut followers = Followers::default();
         let rooms = [RoomId::new(1)].into();
         followers.all.insert(SessionId(1), Follower { rooms, ..Follower::default() });

@@ -1,12 +1,13 @@
-//! Names of guests who do not come back are freed after thirty days.
+//! Releases the names of guests who have been absent for thirty days.
 //!
-//! A guest's last visit is written once a week at most, and only for accounts made since servers do that, as their ids
-//! tell. Older accounts keep their names until the owner of the cluster frees them (`features/free.rs`). As with a
-//! room's floor, one server says that a name is free, if it is linked to a majority and its clock is right. A guest who
-//! comes back claims his name anew.
+//! A guest's last visit is written at most once a week, and only for accounts whose IDs show that
+//! they were created since this feature exists. Older accounts keep their names until the cluster's
+//! owner releases them (`features/admin/free_name.rs`). As with a retention cutoff, one server
+//! releases a name, if it is linked to a majority and its clock is right. A returning guest claims
+//! the name again.
 //!
-//! None of this is written while servers of the first release may still come back. For guests of that time the thirty
-//! days begin when it is over.
+//! Nothing is written while first-release servers may still rejoin. For guests from that period,
+//! the thirty days start when it ends.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,28 +19,29 @@ use crate::types::event::Merge;
 use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Hlc, Now};
 
-/// How long a guest must be away before his name is free.
+/// How long a guest must be absent before their name is released.
 const FREED_AFTER: Duration = Duration::from_hours(30 * 24);
-/// A guest's visit is written no more often than this.
+/// The minimum interval between recorded visits.
 const NOTED_EVERY: Duration = Duration::from_hours(7 * 24);
-/// The most names looked at in one go. The next ones follow at the next look.
+/// The maximum number of names per check. The rest wait for the next one.
 const LOOKED_AT_MAX: usize = 1000;
 
 impl Chat {
-    /// A guest has a name since this moment, that he never had or that was freed.
+    /// Starts the expiry period for a guest's new or reclaimed name.
     pub(super) fn guest_begins(&mut self, node: &mut Node, now: Now, account: AccountId) {
         self.note_use(node, now, account, Used::Now);
     }
 
-    /// An account comes or goes.
+    /// Records a visit, if due, when an account connects or disconnects.
     pub(super) fn was_here(&mut self, node: &mut Node, now: Now, account: AccountId) {
         if self.is_to_be_noted(node, now, account) {
             self.note_use(node, now, account, Used::Now);
         }
     }
 
-    /// Whether it is time to note that an account is here. For a guest whose name was freed, this waits until he claims
-    /// one again. Otherwise his old claim would count again, and beat that of the person who has the name now.
+    /// Whether a visit should be recorded. For a guest whose name was released, this waits until
+    /// they claim one again. Otherwise their old claim would revive and beat that of the name's
+    /// current holder.
     fn is_to_be_noted(&self, node: &Node, now: Now, account: AccountId) -> bool {
         let keeps_name = self.rooms.has_registered(account);
         if !node.uses_changes() || keeps_name || self.rooms.is_freed(account) {
@@ -49,12 +51,13 @@ impl Chat {
         last.is_some_and(|last| now.wall_ms >= last.ms().saturating_add(millis(NOTED_EVERY)))
     }
 
-    /// Frees the names of those who were not here for long.
+    /// Releases the names of long-absent guests.
     pub(crate) fn free_names(&mut self, node: &mut Node, now: Now) {
         if !node.uses_changes() {
             return;
         }
-        // Also people who never leave: a server that cannot hear this one would think that they are gone.
+        // Record visits for users who never disconnect, or a server partitioned from this one would
+        // think them absent.
         let here = self.sessions.here.all().map(|(account, _)| account);
         let here = here.filter(|account| self.is_to_be_noted(node, now, *account));
         let here: BTreeSet<AccountId> = here.take(LOOKED_AT_MAX).collect();
@@ -64,7 +67,7 @@ impl Chat {
         let idle: Vec<AccountId> = idle.collect();
         for account in idle {
             if self.sets_floor(node, RoomId::own(account)) {
-                // Guests who came before anything could be noted were not noted.
+                // Guests who joined before visits could be recorded have none.
                 let is_in_use =
                     self.presence.is_attached(account) || self.rooms.last_used(account).is_none();
                 self.note_use(node, now, account, if is_in_use { Used::Now } else { Used::Freed });
@@ -73,11 +76,12 @@ impl Chat {
     }
 
     fn note_use(&mut self, node: &mut Node, now: Now, account: AccountId, used: Used) {
-        // The first use of a change would shut out servers of the first release: this is none.
+        // This must not be the cluster's first use of a change, which would lock out first-release
+        // servers.
         if node.uses_changes() {
             let by = (account, None, Hlc::default());
             let what = (ACCOUNT, RoomId::own(account), USED);
-            // What cannot be written now is written another time.
+            // A failed write is retried another time.
             let _ = self.write_change(node, now, by, what, Merge::Last, &used);
         }
     }

@@ -1,28 +1,28 @@
-//! Who is here: the sessions of each account, and those that have a room open.
+//! Indexes the sessions by account and by open room.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::types::id::{AccountId, RoomId, SessionId};
 
-/// See the module.
+/// The sessions of each account and of each open room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Here {
     accounts: BTreeMap<AccountId, BTreeSet<SessionId>>,
-    /// How many sessions all accounts have together.
+    /// The total number of attached sessions.
     attached: usize,
     pub(super) rooms: BTreeMap<RoomId, BTreeSet<SessionId>>,
-    /// Sessions that are shown rooms under other ids than their own.
+    /// Sessions that see some rooms under translated IDs.
     pub(super) expecting: BTreeSet<SessionId>,
 }
 
 impl Here {
-    /// A session has an account from now on.
+    /// Adds a session to its account.
     pub(super) fn attach(&mut self, account: AccountId, id: SessionId) {
         let is_new = self.accounts.entry(account).or_default().insert(id);
         self.attached += usize::from(is_new);
     }
 
-    /// It is over; tells whether it was known.
+    /// Removes a session, and returns whether it was present.
     pub(super) fn detach(&mut self, account: AccountId, id: SessionId) -> bool {
         let Some(ids) = self.accounts.get_mut(&account) else { return false };
         let known = ids.remove(&id);
@@ -53,17 +53,17 @@ impl Here {
         self.accounts.get(&account).into_iter().flatten().copied()
     }
 
-    /// All sessions that have an account, with it.
+    /// All attached sessions with their accounts.
     pub(super) fn all(&self) -> impl Iterator<Item = (AccountId, SessionId)> + '_ {
         self.accounts.iter().flat_map(|(account, ids)| ids.iter().map(|id| (*account, *id)))
     }
 
-    /// A session has a room open from now on.
+    /// Records that a session opened a room.
     pub(super) fn open(&mut self, room: RoomId, id: SessionId) {
         self.rooms.entry(room).or_default().insert(id);
     }
 
-    /// It has it open no longer.
+    /// Records that a session closed a room.
     pub(super) fn close(&mut self, room: RoomId, id: SessionId) {
         if let Some(sessions) = self.rooms.get_mut(&room) {
             sessions.remove(&id);
@@ -90,7 +90,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "who is attached is counted")]
-    fn a_session_that_is_not_counted_breaks_a_rule() {
+    fn uncounted_session_violates_invariant() {
         let mut here = Here::default();
         here.attach(AccountId::new(1), SessionId(1));
         here.attached = 0;

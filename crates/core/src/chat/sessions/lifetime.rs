@@ -1,4 +1,4 @@
-//! When a session begins, and when it ends: its client goes, says nothing for long, or is turned away.
+//! The start and end of a session: its client disconnects, stays idle too long, or is rejected.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::types::id::{RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::Why;
 
-/// A session without an account is ended when it has asked nothing for this long.
+/// A session without an account ends after being idle for this long.
 const STRANGER_LIMIT: Duration = Duration::from_secs(10);
 
 impl Chat {
@@ -22,7 +22,7 @@ impl Chat {
         self.sessions.due.stranger_later(id, now.time + STRANGER_LIMIT);
     }
 
-    /// Whoever has not said who he is and asks nothing holds a place that others want.
+    /// Ends idle sessions that have not attached, because they use up capacity.
     fn end_strangers(&mut self, node: &mut Node, now: Now) {
         while let Some(id) = self.sessions.due.take_stranger(now.time) {
             let Some(session) = self.sessions.all.get(&id) else { continue };
@@ -42,14 +42,15 @@ impl Chat {
         }
     }
 
-    /// Tells a session why it cannot stay, and ends it.
+    /// Sends a session the reason for its rejection, and ends it.
     pub(super) fn turn_away(&mut self, node: &mut Node, id: SessionId, no: No) {
         self.refuse_at_once(node, id, no);
         self.end_session(id, None);
         node.say(Output::CloseSession(id));
     }
 
-    /// A client's connection is gone. Unless it said goodbye it shows as present for the grace.
+    /// Handles a lost connection. Unless the client detached, it stays present for the grace
+    /// period.
     pub(crate) fn on_session_down(&mut self, node: &mut Node, now: Now, id: SessionId) {
         let linger = now.time + node.config.timing.grace;
         let session = self.sessions.all.get(&id).filter(|session| session.phase != Phase::New);
@@ -60,7 +61,7 @@ impl Chat {
         self.sessions.all.remove(&id);
     }
 
-    /// Takes a session out of everything; its queue remains until the connection is closed.
+    /// Removes a session from all indexes. Its send queue remains until the connection closes.
     pub(super) fn end_session(&mut self, id: SessionId, linger: Option<Time>) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let account = session.account;

@@ -1,7 +1,7 @@
-//! Long answers: the rooms, who is in one, what this server sees of the cluster.
+//! Long responses: the room list, a room's participants, and this server's status.
 //!
-//! Each goes through all there is, so all of them together take their entries out of one bucket of
-//! the server, and each is cut into items that fit a frame.
+//! Each requires a full scan, so all share one server-wide rate limit on entries. Each is split
+//! into items that fit a frame.
 
 use super::refuse::busy;
 use super::turn::Turn;
@@ -15,20 +15,20 @@ use crate::wire::session::{
     Item, LinkState, LinkStatus, Participant, RoomDigest, RoomInfo, Status,
 };
 
-/// The most bytes that the entries of one item take. Longer lists continue in further items. A frame has 1 MiB, and a
-/// status also has a vector.
+/// The maximum size of one item's entries, in bytes. Longer lists continue in further items. A
+/// frame holds 1 MiB, and a status also carries a vector.
 const LIST_BYTES_MAX: usize = 256 * 1024;
-/// What all direct messages together are called in a status, and with them the rooms that not everybody sees. No room
-/// can have that name.
+/// The status entry that combines all direct messages and non-public rooms. No room can have this
+/// name.
 const DIRECT_MESSAGES: &str = "direct messages";
 
 /// An entry of a list.
 pub(crate) trait Piece {
-    /// The most bytes that it takes on the wire.
+    /// An upper bound on its encoded size, in bytes.
     fn bytes(&self) -> usize;
 }
 
-/// Bytes of an entry besides its texts.
+/// The size of an entry in bytes, excluding its strings.
 const ENTRY_BYTES: usize = 64;
 
 impl Piece for RoomInfo {
@@ -52,7 +52,8 @@ impl Piece for Participant {
 }
 
 impl Chat {
-    /// Takes this many entries out of what the server goes through for all its clients.
+    /// Charges this many entries to the server-wide list limit, and refuses the request if that is
+    /// exhausted.
     pub(super) fn pay_list(
         &mut self,
         node: &mut Node,
@@ -96,12 +97,13 @@ impl Chat {
         }
     }
 
-    /// Each public room's timeline in 8 bytes. All others are told as one, together with conversations: anybody may ask
-    /// for the status, and the id follows from two accounts or from a name. So a message in the only closed room there
-    /// is cannot be told from a direct message.
+    /// An 8-byte digest of each public room's timeline. All other rooms and direct conversations
+    /// share one, because anyone can request the status, and IDs can be derived from two accounts
+    /// or a name. A message in the only private room is thus indistinguishable from a direct
+    /// message.
     fn room_digests(&self) -> Vec<RoomDigest> {
         let (mut rooms, mut others) = (Vec::new(), None);
-        // What is left of a deleted room is erased everywhere, and compared with nothing.
+        // The remains of a deleted room are erased everywhere, and not compared.
         let sums = self.rooms.sums().filter(|(room, _)| !self.rooms.is_deleted(*room));
         for (room, Sum { messages, digest }) in sums {
             let name = self.rooms.name(room).filter(|_| access::is_public(&self.rooms, room));
@@ -111,7 +113,7 @@ impl Chat {
             }
             let all: &mut Sum = others.get_or_insert_default();
             all.messages = all.messages.wrapping_add(messages);
-            // In any order the same, and no room's digest stands for another's.
+            // Addition is order-independent, and no room's digest masks another's.
             all.digest = all.digest.wrapping_add(digest);
         }
         rooms.sort_by(|a, b| a.room.cmp(&b.room));
@@ -132,7 +134,8 @@ impl Chat {
 }
 
 impl Turn<'_> {
-    /// What a list says about a room to somebody who sees this much of it. `watching` people are there besides members.
+    /// A room's list entry for a user with this visibility. `watching` is the number of non-members
+    /// present.
     pub(crate) fn room_info(
         &self,
         room: RoomId,
@@ -161,7 +164,7 @@ impl Turn<'_> {
     }
 }
 
-/// A list in pieces that fit a frame, each with whether more follow; at least one.
+/// Splits a list into at least one chunk, each fitting a frame and paired with whether more follow.
 pub(super) fn pieces<T: Piece>(list: Vec<T>) -> Vec<(Vec<T>, bool)> {
     let mut pieces = vec![(Vec::new(), false)];
     let mut bytes = 0;

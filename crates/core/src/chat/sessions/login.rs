@@ -1,9 +1,11 @@
-//! From a name and a password to a token, before the attach.
+//! Exchanges a name and password for a token, before the attach.
 //!
-//! The brake comes first, then those who got in lately and are known by a fast hash, then the slow one. A plain name
-//! may mean several accounts, registered while servers did not reach each other: the password tells which.
+//! The throttle is checked first, then the cache of fast hashes from recent logins, then the slow
+//! hash. A plain name may match several accounts that were registered during a partition; the
+//! password selects one.
 //!
-//! Guessing does not show which names have a password: a name without one takes as long, and as many tries.
+//! Guessing does not reveal which names have a password: a name without one takes as long and costs
+//! as many attempts.
 
 use super::brake::Familiar;
 use super::reads::Reading;
@@ -25,32 +27,33 @@ use crate::types::time::Now;
 use crate::types::token::{AddressHash, Given};
 use crate::wire::session::{Item, Request, Why};
 
-/// What stands for a name that has no password, where tries are counted.
+/// The hash context for the pseudo-account under which attempts at a name without a password are
+/// counted.
 const NOBODY: &str = "chatty names without a password";
-/// Where too much work with passwords waits, clients are told to try again after this, in milliseconds.
+/// The retry delay given to clients when the password work queue is full, in milliseconds.
 const QUEUE_MS: u32 = 1000;
 
-/// A login whose password is being looked at.
+/// A login whose password is being checked.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct LoggingIn {
     pub(super) request: RequestId,
     device: String,
-    /// Whose password it may be, in the order of the hashes.
+    /// The candidate accounts, in the order of the hashes.
     found: Vec<Found>,
 }
 
-/// An account that a name may mean.
+/// An account that a name may refer to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct Found {
     account: AccountId,
     /// The event that set its password.
     event: Mid,
-    /// What the password that was given would be known by.
+    /// The fast hash of the supplied password for this account.
     proof: Proof,
 }
 
 impl Chat {
-    /// A client that has not attached asks for a token.
+    /// Handles a token request from a client that has not attached.
     pub(super) fn log_in(&mut self, node: &mut Node, now: Now, id: SessionId, request: &Request) {
         let Some(session) = self.sessions.all.get_mut(&id) else { return };
         session.asks.last = now.time;
@@ -116,10 +119,10 @@ impl Chat {
         Ok(())
     }
 
-    /// Somebody is about to try a password of an account.
+    /// Charges a password attempt on an account to the throttle.
     ///
     /// # Errors
-    /// For how many milliseconds he must wait.
+    /// The number of milliseconds to wait.
     pub(super) fn try_password(
         &mut self,
         now: Now,
@@ -131,7 +134,7 @@ impl Chat {
         self.sessions.rates.brake.try_one(now.time, (account, from), password, familiar)
     }
 
-    /// The slow hash of a password was compared.
+    /// Handles the result of the slow hash comparison.
     pub(super) fn login_looked_at(
         &mut self,
         node: &mut Node,
@@ -170,7 +173,7 @@ impl Chat {
         }
     }
 
-    /// The password is right: gives a token, once the device is known here.
+    /// Issues a token for a correct password, once the device is stored here.
     fn let_in(
         &mut self,
         node: &mut Node,
@@ -184,7 +187,7 @@ impl Chat {
         let Some(Found { account, event, proof }) = found.get(place).copied() else {
             return Err(wrong(*request));
         };
-        // While it was looked at, the password may have been changed.
+        // The password may have changed during the check.
         let password = self.rooms.password(account).filter(|password| password.event == event);
         let set_at = password.map(|password| password.set_at).ok_or_else(|| wrong(*request))?;
         let from = self.sessions.address_of(id);
@@ -214,7 +217,7 @@ impl Chat {
         Ok(())
     }
 
-    /// Somebody got in from there: the other servers know him then, too.
+    /// Records a successful login, and broadcasts it to the other servers.
     pub(super) fn got_in(
         &mut self,
         now: Now,
@@ -233,7 +236,7 @@ impl Sessions {
     }
 }
 
-/// The same whether the name or the password is wrong.
+/// The refusal for a wrong name or password, which does not say which.
 fn wrong(request: RequestId) -> No {
     refusal(request, Why::WrongPassword, "wrong name or password")
 }

@@ -1,4 +1,4 @@
-//! Making rooms. Whoever comes into one that is not there makes it, and so does whoever says something there first.
+//! Room creation. Joining or posting to a room that does not exist creates it.
 
 use super::rate::NEW_ROOM;
 use super::send::MORE;
@@ -14,16 +14,16 @@ use crate::types::name::composed;
 use crate::types::time::Now;
 use crate::wire::session::Why;
 
-/// What the token key signs to make the id of a new group.
+/// The context that the token key signs to derive a new group's ID.
 const ROOMS: &str = "chatty 1 ids of rooms";
 
 impl Chat {
-    /// Whether there is no room of that id, nor one being made.
+    /// Whether no room with this ID exists or is being created.
     fn is_free(&self, room: RoomId) -> bool {
         self.rooms.name(room).is_none() && !self.sessions.coming.creating.contains(&room)
     }
 
-    /// Whether the room is there, or may be made by this session.
+    /// Checks that the room exists or that this session can create it.
     pub(super) fn check_found(
         &self,
         node: &Node,
@@ -40,7 +40,7 @@ impl Chat {
         let limits = &node.config.limits;
         if self.rooms.count() + self.sessions.coming.creating.len() >= limits.rooms {
             let most = limits.rooms;
-            // Deleted ones count: that they are is kept for ever.
+            // Deleted rooms count, because their tombstones are stored forever.
             let why = format!(
                 "can't create {name}: the cluster has reached the limit of {most} rooms; {MORE}"
             );
@@ -56,8 +56,8 @@ impl Chat {
         Ok(())
     }
 
-    /// The room's first event, if nobody made it yet: under the asker's name for the change, unless he is known to have
-    /// asked by another event.
+    /// Writes the room's first event unless it exists. The event carries the requester's change ID,
+    /// unless another event identifies the request.
     pub(super) fn create_room(
         &mut self,
         node: &mut Node,
@@ -69,7 +69,7 @@ impl Chat {
         if !self.is_free(room) {
             return Ok(());
         }
-        // As it was written, or in the fewest characters where the id does not follow from that.
+        // Keep the name as typed if the ID derives from it, and otherwise store its composed form.
         let is_released = RoomId::public(name) == room;
         let name = if is_released { name.to_string() } else { composed(name) };
         let body = Body::RoomCreate(RoomCreate { name });
@@ -81,23 +81,23 @@ impl Chat {
 }
 
 impl Turn<'_> {
-    /// Whether there is no room of that id, nor one being made.
+    /// Whether no room with this ID exists or is being created.
     pub(crate) fn is_free(&self, room: RoomId) -> bool {
         self.chat.is_free(room)
     }
 
-    /// Makes a room, which is the asker's.
+    /// Creates a room with the requester as its founder.
     pub(crate) fn found(&mut self, room: RoomId, name: &str) -> Result<(), Refusal> {
         self.chat.check_found(self.node, self.now, self.id, (room, name), Naming::Explicit)?;
         self.chat.create_room(self.node, self.now, self.id, (room, name), self.mid)
     }
 
-    /// For a room that the asker asked for already: whether he made it, whatever it is called by now.
+    /// For a retry: whether the original request created the room, whatever its current name.
     pub(crate) fn has_made(&self, name: &str) -> bool {
         self.made().is_some_and(|event| self.rooms().was_made_by(name, event))
     }
 
-    /// An id for a group that nobody else can make. It is the same if the asker asks again, at whatever server.
+    /// A group ID that nobody else can derive. A retry yields the same one on any server.
     pub(crate) fn new_group(&self) -> RoomId {
         let asked = [self.account().to_bytes(), self.mid.unwrap_or_default().to_bytes()].concat();
         RoomId::group(self.token_key().sign(ROOMS, &asked))

@@ -1,8 +1,8 @@
-//! Whom a text mentions: `@bob` anywhere in it, `bob:` and `bob,` at its beginning, or `bob` as a whole word outside
-//! code and links.
+//! Finds the users that a text mentions: `@bob` anywhere, `bob:` or `bob,` at the start, or `bob`
+//! as a whole word outside code and links.
 //!
-//! It is decided once, by the server that takes the message, and written with it as accounts: names change
-//! hands, and who was meant does not.
+//! The server that accepts the message decides this once, and stores account IDs with it, because
+//! names can change hands later.
 
 use crate::chat::rooms::Rooms;
 use crate::types::event::MENTIONS_MAX;
@@ -12,9 +12,10 @@ use crate::types::text::{Callers, Span, spans};
 use crate::types::visible::is_invisible;
 use crate::wire::session::NICK_CHARS_MAX;
 
-/// Characters of a name with the suffix that it has if somebody else asked for it first.
+/// The maximum length of a nickname with its suffix, in characters.
 const NAME_CHARS_MAX: usize = NICK_CHARS_MAX + 7;
-/// The most names looked up for one text. A text with more is no conversation.
+/// The maximum number of lookups for explicit mentions in one text. No real conversation needs
+/// more.
 const LOOKED_UP_MAX: usize = 128;
 /// The most lookups for names without an `@` in one text, which bounds the work that a long message causes.
 const WORD_LOOKUPS_MAX: usize = 5000;
@@ -81,7 +82,7 @@ fn candidates(
 fn named(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> {
     let mut found = Vec::new();
     let mut left = LOOKED_UP_MAX;
-    // Names may have any sign in them, so the longest that is somebody's is the one.
+    // Names can contain punctuation, so the longest existing name wins.
     let mut look_up = |names: Vec<&str>| {
         for name in names {
             if left == 0 {
@@ -102,7 +103,7 @@ fn named(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> 
     }
     let mut before = None;
     for (at, c) in text.char_indices() {
-        // `me@bob.org` is no call.
+        // `me@bob.org` is not a mention.
         let is_call = c == '@' && !before.is_some_and(char::is_alphanumeric);
         before = Some(c);
         if is_call && !look_up(called(&text[at + 1..])) {
@@ -112,7 +113,7 @@ fn named(text: &str, who: impl Fn(&str) -> Option<AccountId>) -> Vec<AccountId> 
     found
 }
 
-/// The beginning of a text, as far as a name can go.
+/// The longest prefix of a text that could be a name.
 fn name_in(text: &str) -> &str {
     let mut chars = text.char_indices();
     let end = chars.by_ref().take(NAME_CHARS_MAX).find(|(_, c)| is_invisible(*c));
@@ -120,15 +121,15 @@ fn name_in(text: &str) -> &str {
     &text[..end]
 }
 
-/// What a text may begin with to speak to somebody, the longest first.
+/// The possible names in a leading `name:` or `name,`, longest first.
 fn addressed(text: &str) -> Vec<&str> {
     let name = name_in(text);
     let ends = name.char_indices().rev().filter(|(_, c)| matches!(c, ':' | ','));
     ends.map(|(end, _)| &name[..end]).filter(|name| !name.is_empty()).collect()
 }
 
-/// Which names a text behind an `@` may begin with, the longest first: all of it, and without the signs at
-/// its end or from one in the middle on, unless that one joins the parts of a name.
+/// The possible names after an `@`, longest first: the whole word, then without trailing
+/// punctuation, or cut at inner punctuation other than that which joins parts of a name.
 fn called(text: &str) -> Vec<&str> {
     let name = name_in(text);
     let mut names = vec![name];
@@ -148,7 +149,7 @@ fn called(text: &str) -> Vec<&str> {
 mod tests {
     use super::*;
 
-    /// Whom a text names, where only these are there: by their places in the list.
+    /// The indexes of the users that a text mentions, from a fixed list.
     fn of(text: &str) -> Vec<u128> {
         let people = ["ann", "bob", "ann_b", "Zoë", "bob~k3v9xq", "a.b", ":o"];
         let who = |name: &str| {
@@ -159,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn people_are_called_by_an_at_sign_or_by_a_name_at_the_beginning() {
+    fn at_sign_or_leading_name_is_a_mention() {
         assert_eq!(of("@ann and @bob, tea?"), [0, 1]);
         assert_eq!([of("bob: tea?"), of("bob, tea?"), of("bob tea?")], [vec![1], vec![1], vec![]]);
         assert_eq!([of("tea, bob: tea"), of("ann:bob: tea")], [vec![], vec![0]]);
@@ -168,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_name_that_is_somebodys_is_meant() {
+    fn longest_existing_name_wins() {
         assert_eq!([of("@ann_b's"), of("@ann_c"), of("@ann_")], [vec![2], vec![], vec![0]]);
         assert_eq!(
             [of("@bob~k3v9xq!"), of("@a.b."), of("@ann,@bob")],
@@ -190,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_names_everybody_names_some() {
+    fn mentions_and_lookups_are_bounded() {
         let names = |n: usize| (0..n).map(|n| format!("@p{n} ")).collect::<String>();
         let everybody = |name: &str| name.strip_prefix('p')?.parse().ok().map(AccountId::new);
         assert_eq!(named(&names(3), everybody).len(), 3);
@@ -204,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_looked_for_up_to_the_length_of_one_with_its_suffix() {
+    fn lookup_covers_longest_name_with_suffix() {
         let longest = std::cell::Cell::new(0);
         let nobody = |name: &str| {
             longest.set(longest.get().max(name.chars().count()));

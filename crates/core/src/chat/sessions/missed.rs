@@ -1,4 +1,4 @@
-//! What a client missed: read from memory or from the disk, and shown before what happens now.
+//! Catch-up: what a client missed is read from memory or disk, and delivered before live events.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,7 +17,7 @@ use crate::types::vector::Vector;
 use crate::wire::session::{Attach, Direct};
 
 impl Chat {
-    /// What a client missed: from memory if all of it is there, else from the disk.
+    /// Fetches what a client missed, from memory if all of it is cached and otherwise from disk.
     pub(super) fn read_missed(
         &mut self,
         node: &mut Node,
@@ -64,7 +64,7 @@ impl Chat {
         self.sessions.read(node, id, Reading::Missed, query);
     }
 
-    /// The rooms a session is shown, direct messages included.
+    /// The rooms whose events a session receives, including direct conversations.
     fn shown_rooms(&self, id: SessionId) -> BTreeSet<RoomId> {
         let Some(session) = self.sessions.all.get(&id) else { return BTreeSet::new() };
         let mut rooms: BTreeSet<RoomId> = session.rooms.keys().copied().collect();
@@ -74,7 +74,7 @@ impl Chat {
         rooms
     }
 
-    /// The disk told what a client missed.
+    /// Handles the result of the catch-up query.
     pub(super) fn missed_read(&mut self, node: &mut Node, now: Now, id: SessionId, rows: Rows) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         let Phase::Attaching(attaching) = &session.phase else { return };
@@ -125,8 +125,9 @@ impl Chat {
         }
     }
 
-    /// Shows what happened since `place` and is not covered by the cursor, then everything. If more
-    /// happened than is kept in memory, the disk is read again, from where the last read ended.
+    /// Delivers the entries since `place` that the cursor does not cover, and makes the session
+    /// live. If some were already evicted from memory, the disk is queried again from where the
+    /// last read ended.
     fn go_live(&mut self, node: &mut Node, now: Now, id: SessionId, cursor: &Vector, place: u64) {
         if !self.show_from(node, now, id, place, cursor) {
             let place = self.sessions.newest.lines.end();

@@ -1,23 +1,17 @@
-//! Sessions: what attached clients asked, what they are owed, what they are shown.
+//! Client sessions: request handling, pending responses and message delivery.
 //!
-//! A session does not know how its client is attached. Its requests are carried out in order; those that read shared
-//! state wait until the session's own writes are on the disk, so that the answer to a later request comes after
-//! everything its earlier requests caused (program order).
+//! A session is independent of its client's transport. Its requests are executed in order. Those
+//! that read shared state wait until the session's own writes are on disk, so that each response
+//! follows all effects of earlier requests (program order).
 //!
-//! Each file says at its top what it decides. Where to look for what:
-//!
-//! - a client comes and goes: `lifetime`, `door`, `attach`, `welcome`, `missed`, `tokens`; who is here: `here`
-//! - names and passwords: `login`, `brake`, `accounts`, `reset`, `claims`, `guests`
-//! - a request on its way: it waits (`asks`), is too long or one too many (`size`, `rate`), is carried out (`requests`,
-//!   and `turn` if it is a feature's), reads the disk (`reads`), is answered (`answers`, `refuse`)
-//! - what it changes: `write`, unless it comes too late (`overtaken`); it counts before it is on the disk (`coming`),
-//!   and what follows after that is in `after`
-//! - messages: `send`, `mentions`, `recent` (what is known already), `waits` (until they are safe)
-//! - rooms: which one is meant (`names`, `expected`), who may what (`allowed`), `making`, `opening`
-//! - what clients are shown: lines (`deliver`, `changes`, `pages`), the people of a room (`crowd`), what is new to an
-//!   account (`follow`), long lists (`lists`); lines that they have shown: `shown`
-//! - what they have yet to take: `owed`, `queue`; after what it comes: `past`; who is looked at again: `due`
-//! - links into the cluster, and changes that stand for good: `cluster`; reading the whole disk again: `verify`
+//! - `connect`: a session's lifecycle, from admission, attach, welcome and catch-up to disconnect,
+//!   and its tokens
+//! - `auth`: logins, passwords and their throttle, resets, nickname claims and guest expiry
+//! - `request`: a request's path through the inbox, size and rate limits, dispatch, disk reads and
+//!   writes to its response, and the contexts that features use
+//! - `messages`: sending, mentions, deduplication, acknowledgements and marking as shown
+//! - `rooms`: resolving room names, authorization, and creating and opening rooms
+//! - `delivery`: fan-out, history pages, subscriptions, unread counts, long lists and send queues
 
 pub(super) mod accounts;
 pub(super) mod after;
@@ -104,63 +98,64 @@ pub(crate) struct Session {
     phase: Phase,
     account: AccountId,
     client: Client,
-    /// Whether it asked to be told what its account has.
+    /// Whether it follows its account.
     follows: bool,
     rooms: BTreeMap<RoomId, View>,
     asks: Asks,
     owed: Owed,
     past: Past,
-    /// When it said who it is.
+    /// When it attached.
     attached_at: Time,
-    /// The name it was told to go by.
+    /// The nickname that it was last sent.
     nick: String,
-    /// The name it asked for, until it is settled who has that.
+    /// Its unsettled nickname claim.
     claim: Option<Claim>,
     credentials: Credentials,
 }
 
-/// How a client came, and what it takes.
+/// How a client connected, and what it accepts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Client {
-    /// How it came in.
+    /// Its listener's policy and its address.
     door: Door,
-    /// How it knows rooms.
+    /// How it identifies rooms.
     knows: Knows,
-    /// Whether it takes direct messages.
+    /// Whether it receives direct messages.
     direct: bool,
-    /// Whether no person reads along: what it is shown still waits for one.
+    /// Whether it has no human reader, so that what it receives still counts as unread.
     unattended: bool,
 }
 
-/// How far a session is.
+/// The stage of a session's lifecycle.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Phase {
-    /// It has not said who it is.
+    /// It has not attached yet.
     New,
-    /// It has; what it saw elsewhere is fetched, its name written, its backlog read.
+    /// It is attaching: what it saw elsewhere is fetched, its name is written, and its backlog is
+    /// read.
     Attaching(Box<Attaching>),
-    /// It is shown what happens.
+    /// It receives live events.
     Live,
-    /// It was told to go; nothing more is taken from it.
+    /// It is being closed, and its requests are ignored.
     Closing,
 }
 
-/// A room a session has open.
+/// A room that a session has open.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct View {
     name: String,
-    /// When it was opened: a kick after that closes it.
+    /// When it was opened. A later kick closes it.
     since: Hlc,
-    /// The newest place shown.
+    /// The key of the newest entry delivered.
     newest: Key,
 }
 
-/// All sessions of a server, and what they share.
+/// All sessions of a server, and their shared state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Sessions {
     all: BTreeMap<SessionId, Session>,
     here: Here,
-    /// Bytes of all requests that wait.
+    /// The total size of all queued requests, in bytes.
     inbox_bytes: usize,
     told: Told,
     reads: Reads,
@@ -205,18 +200,19 @@ impl Sessions {
         self.all.len()
     }
 
-    /// Sessions that have an account: not those that only ask for the status.
+    /// The number of sessions that have an account, which excludes those that only request the
+    /// status.
     pub(crate) const fn attached(&self) -> usize {
         self.here.attached()
     }
 
-    /// Accounts attached: many sessions of one are one.
+    /// The number of distinct attached accounts.
     pub(crate) fn accounts(&self) -> usize {
         self.here.accounts()
     }
 
-    /// Up to `most` sessions that can go elsewhere and notice nothing: long enough here, waiting for
-    /// nothing, of accounts that are not left alone; first those that asked nothing for longest.
+    /// Up to `most` sessions that can move to another server unnoticed: attached long enough, idle,
+    /// and not exempt. The longest idle come first.
     pub(crate) fn movable(
         &self,
         now: Time,
@@ -248,19 +244,19 @@ impl Sessions {
         attaching.chain(parts.into_iter().flatten()).min()
     }
 
-    /// The account of a session; of one that has none, a number that is nobody's.
+    /// A session's account, or an ID that belongs to nobody if it has none.
     fn account(&self, id: SessionId) -> AccountId {
         self.all.get(&id).map_or(AccountId::new(0), |session| session.account)
     }
 
-    /// Opens a room in a session, or replaces the view of it; tells whether it was not open.
+    /// Opens a room in a session or replaces its state. Returns whether it was newly opened.
     fn open(&mut self, id: SessionId, room: RoomId, view: View) -> bool {
         let Some(session) = self.all.get_mut(&id) else { return false };
         self.here.open(room, id);
         session.rooms.insert(room, view).is_none()
     }
 
-    /// Where sessions are: their accounts, and the rooms they have open.
+    /// The presence entries of all sessions: their accounts and open rooms.
     pub(crate) fn places(&self) -> impl Iterator<Item = (AccountId, Option<RoomId>)> + '_ {
         let attached = self.here.all().map(|(account, _)| (account, None));
         let open = self
@@ -270,7 +266,7 @@ impl Sessions {
         attached.chain(open)
     }
 
-    /// Nothing waits for a session any more.
+    /// Drops a session's pending requests and responses, and marks it as closing.
     fn forget_all(&mut self, id: SessionId) {
         self.here.expecting.remove(&id);
         self.forget_asked(id);
@@ -334,12 +330,12 @@ impl Session {
         }
     }
 
-    /// Whether nothing that it asked or is owed is under way.
+    /// Whether it has no pending requests or responses.
     fn waits_for_nothing(&self, now: Time) -> bool {
         self.asks.is_quiet(now) && self.owed.holds_nothing()
     }
 
-    /// Whether it is shown what happens as it happens.
+    /// Whether it receives live events.
     fn is_live(&self) -> bool {
         self.phase == Phase::Live
     }

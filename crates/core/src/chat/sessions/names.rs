@@ -1,8 +1,8 @@
-//! Rooms as sessions name them: which one a name means.
+//! Resolves the room references in sessions' requests.
 //!
-//! A program names a room that it knows by its id ([`id_and_name`]), and means that room whatever its name is by now.
-//! Programs of the first release have only names, and so do people who come into a room. What they mean depends on when
-//! they said it.
+//! A client refers to a room that it knows by ID ([`id_and_name`]), whatever its current name.
+//! First-release clients have only names, as do users who join a room. What a name refers to
+//! depends on when it was used.
 
 use super::recent::Recall;
 use super::turn::Turn;
@@ -19,12 +19,12 @@ use crate::types::name::{check_direction, fold};
 use crate::types::time::{Hlc, Now};
 use crate::wire::session::{Item, Opened, RoomList, Target, Why, check_room, id_and_name};
 
-/// The id of no room: nothing is there.
+/// An ID that no room has.
 const NOWHERE: RoomId = RoomId::new(0);
 
 impl Chat {
-    /// The room that a request means by its id or by its name, whether it exists or not; and its name there. An id that
-    /// is no room's means one where nothing is.
+    /// Resolves a request's room ID or name to an ID and the name given, whether or not the room
+    /// exists. An ID that is not a room's resolves to `NO_ROOM`.
     pub(super) fn room_meant<'a>(
         &mut self,
         node: &Node,
@@ -44,8 +44,8 @@ impl Chat {
         Ok((room, name))
     }
 
-    /// The same for somebody who comes in or writes, and may make the room by that. If he may not know of a room, he is
-    /// told the same as if there were none.
+    /// Resolves a room for a join or message, which may create it. A room that the user must not
+    /// know of is reported as nonexistent.
     pub(super) fn room_to_enter<'a>(
         &mut self,
         node: &Node,
@@ -64,7 +64,8 @@ impl Chat {
         Ok((room, name))
     }
 
-    /// What is said of a room that is not here. It may be one that was made on the other side of a cut.
+    /// The refusal for an unknown room, which may have been created on the other side of a
+    /// partition.
     fn nowhere(&self, node: &Node, now: Now, name: &str) -> Refusal {
         if self.is_complete(node, now) {
             return access::nowhere();
@@ -72,14 +73,14 @@ impl Chat {
         access::not_here(name, &node.unreachable())
     }
 
-    /// Whether that is the id of a room, and not of somebody's direct messages, say. A room that is not there is one of
-    /// which this server has not heard yet, if its name would make it.
+    /// Whether an ID belongs to a room and not, for example, to a direct conversation. An unknown
+    /// ID counts as a room not replicated here yet if the name would yield it.
     fn is_room(&self, node: &Node, (room, name): (RoomId, &str)) -> bool {
         self.rooms.name(room).is_some()
             || self.found_by(node, name).is_ok_and(|found| found == room)
     }
 
-    /// The room that a session means by a name, whether it exists or not.
+    /// Resolves a name for a session, whether or not the room exists.
     pub(super) fn room_of(
         &mut self,
         node: &Node,
@@ -96,12 +97,12 @@ impl Chat {
             return Ok(room);
         }
         check_room(name).map_err(|why| (Why::Invalid, why))?;
-        // Servers of the first release know one spelling, and must make the same room of it.
+        // First-release servers know only one spelling, and must derive the same room from it.
         let all_know = node.may_use_changes().is_ok();
         Ok(if all_know { self.rooms.next_of(name) } else { RoomId::public(name) })
     }
 
-    /// The room that a session meant when it wrote that message.
+    /// The room that a session meant at the time it wrote this message.
     pub(super) fn room_written_to(
         &mut self,
         node: &Node,
@@ -134,8 +135,8 @@ impl Chat {
         Ok(room)
     }
 
-    /// The same, where the name finds that room by now; `None`: the one that was meant is deleted. A message that
-    /// comes again is found where it was taken.
+    /// Picks the intended room when the name now resolves to `found`, or `None` if that room is
+    /// deleted. A retried message resolves to the room that accepted it.
     fn written_to(
         &self,
         node: &Node,
@@ -159,8 +160,8 @@ impl Chat {
         if meant == Meant::Deleted && !bug!(DeadNameReturns) {
             return None;
         }
-        // Clocks differ, so it may have been the room before or after. The one that he has open decides. For a program
-        // that does not follow the names of its rooms, this also holds later.
+        // With clock skew it could be the name's previous or next room, so prefer the one that the
+        // session has open. For a client that does not follow renames, this also applies later.
         let [early, late] = [ms.saturating_sub(skew), ms.saturating_add(skew)];
         let near = [early, late].map(|ms| self.rooms.meant(name, ms));
         let may_be = |(room, since_ms): &&(RoomId, u64)| {
@@ -174,12 +175,13 @@ impl Chat {
         Some(if let Meant::Room(room) = meant { room } else { found })
     }
 
-    /// Whether that message was taken, as far as is in memory.
+    /// Whether this message was accepted, according to the in-memory cache.
     fn was_taken(&self, message: Identity) -> bool {
         matches!(self.sessions.newest.mids.recall(&message), Recall::Known(_))
     }
 
-    /// How the disk is asked for a message. What was written to a name that several rooms had may be in any of them.
+    /// The disk query for a message. One sent to a name that several rooms have had may be in any
+    /// of them.
     pub(super) fn look_up(&self, message: Identity, to: &Target) -> Query {
         let rooms = match to {
             Target::Room(said) if self.rooms.shares_a_name(message.room) => {
@@ -194,7 +196,8 @@ impl Chat {
         Query::Lines(rooms.into_iter().map(|(room, _)| Identity { room, ..message }).collect())
     }
 
-    /// The room that a client has had open under a name since that moment; `all` are those that it has.
+    /// The room that a client has had open under a name since this time. `all` lists its open
+    /// rooms.
     pub(super) fn open_as(
         &mut self,
         node: &Node,
@@ -202,7 +205,8 @@ impl Chat {
         (name, since): (&str, Hlc),
         all: &[Opened],
     ) -> Result<RoomId, Refusal> {
-        // A client that has that room under another name has heard that another room has this name now.
+        // A client that has that room open under another name already knows that this name has
+        // moved.
         let is_named_otherwise = |room: RoomId| {
             let is_it = |other: &Opened| self.rooms.find(&other.room) == Some(room);
             all.iter().any(|other| is_it(other) && fold(&other.room) != fold(name))
@@ -213,7 +217,7 @@ impl Chat {
             && !is_named_otherwise(room)
         {
             let account = self.sessions.account(id);
-            // Or the room was renamed to a name that another one had then.
+            // Alternatively, the room was renamed to a name that another room had at that time.
             if self.rooms.is_member(room, account) || !self.rooms.is_member(found, account) {
                 self.expect(id, room, name);
                 return Ok(room);
@@ -222,8 +226,8 @@ impl Chat {
         self.room_of(node, id, name)
     }
 
-    /// Whether a room can be given that name: it reads in one direction, and no room was deleted just now that
-    /// had it.
+    /// Checks that a name has one text direction and did not belong to a room that was just
+    /// deleted.
     pub(super) fn check_name(&self, node: &Node, now: Now, name: &str) -> Result<(), Refusal> {
         check_direction(name).map_err(|why| (Why::Invalid, why))?;
         let free_at = self.rooms.freed_ms(name).saturating_add(node.config.timing.max_skew_ms);
@@ -244,7 +248,7 @@ impl Turn<'_> {
         self.chat.check_name(self.node, self.now, name)
     }
 
-    /// Answers with one room: with no more than its name, if the asker may not read there.
+    /// Responds with one room, giving only its name if the requester cannot read it.
     pub(crate) fn tell_room(&mut self, room: RoomId) {
         let may_read = self.may(room, Deed::Read).is_ok();
         let seen = if may_read { Glimpse::All } else { Glimpse::Name };

@@ -1,5 +1,5 @@
-//! Opening rooms and closing them: what of a room is shown first, and who comes into it or leaves it by that. What it
-//! costs, and what becomes of a repetition, is in `features/open.rs`.
+//! Opening and closing rooms: the initial history, and the resulting joins and leaves. Costs and
+//! retries are in `features/room/open.rs`.
 
 use super::View;
 use super::pages::newest_lines;
@@ -23,17 +23,17 @@ use crate::wire::session::{
 };
 
 impl Turn<'_> {
-    /// Opens a room for the asker, who joins it or looks in.
+    /// Opens a room for the requester, who joins or watches it.
     pub(crate) fn open_room(&mut self, open: Open) -> Result<(), Refusal> {
         self.chat.open_room(self.node, self.now, self.id, open, self.mid)
     }
 
-    /// Closes a room for the asker, who may leave it by that.
+    /// Closes a room for the requester, and leaves it if requested.
     pub(crate) fn close_room(&mut self, close: &Close) -> Result<(), Refusal> {
         self.chat.close_room(self.node, self.now, self.id, close, self.mid)
     }
 
-    /// Closes a room in this session alone, if it is open there.
+    /// Closes a room in this session only, if it is open.
     pub(crate) fn close_here(&mut self, said: &str) -> Result<(), Refusal> {
         let (room, _) = self.chat.room_meant(self.node, self.id, said)?;
         self.chat.close_here(self.id, room);
@@ -68,7 +68,8 @@ impl Chat {
                 let body = Body::Join(Join { nick });
                 Self::check_writable(node, open.request)?;
                 self.check_found(node, now, id, (room, name), Naming::Implicit)?;
-                // Whether he joined tells whether all was done: a server may die between the two writes.
+                // The join carries the change ID and marks completion, because the server may crash
+                // between the two writes.
                 self.create_room(node, now, id, (room, name), None)?;
                 self.write(node, now, id, (RegisterKey::Member(room, account), mid), room, &body)?;
                 self.sessions.coming.kicking.remove(&(room, account));
@@ -95,8 +96,8 @@ impl Chat {
         Ok(())
     }
 
-    /// A room is open. Its last lines are those of now: what happened while the disk was read is
-    /// among them, and not told after them, for a token that came meanwhile covers it.
+    /// Completes opening a room. Entries that arrived during the disk read are merged into the
+    /// initial history, not sent after it, because a token issued meanwhile covers them.
     pub(super) fn opened(
         &mut self,
         node: &mut Node,
@@ -112,14 +113,14 @@ impl Chat {
         let in_room = recent.map(|recent| recent.filter(|kept| kept.line.event.room == room));
         let lines = in_room.and_then(|recent| with_recent(rows, recent, limit));
         let Some(mut lines) = lines.filter(|_| !self.rooms.is_deleted(room)) else {
-            // More happened while the disk was read than is kept, or the room is gone: read it again.
+            // The cache overflowed during the read, or the room was deleted: start again.
             let open = Open { mode: Mode::Watch, ..open.clone() };
             self.sessions.go_on_with(id, open.into());
             return;
         };
         let floor = self.rooms.floor_ms(room);
         lines.retain(|line| is_kept(&line.event, floor));
-        // While the disk was read he may have been put out.
+        // The user may have been removed during the read.
         let (_, name) = id_and_name(&open.room);
         let watched = self.check(node, now, id, (room, name), Deed::Watch);
         if let Err((why, reason)) = watched {
@@ -152,10 +153,10 @@ impl Chat {
         let (room, name) = self.room_meant(node, id, &close.room)?;
         let account = self.sessions.account(id);
         let open = self.sessions.all.get(&id).is_some_and(|s| s.rooms.contains_key(&room));
-        // Somebody who is being put out cannot turn that into leaving by himself.
+        // A user who is being kicked cannot turn that into a voluntary leave.
         let is_coming = self.sessions.coming.kicking.contains_key(&(room, account));
         let stays = self.rooms.is_member(room, account) && !is_coming;
-        // It may be asked again of the next server.
+        // This may be a retry after a failover.
         let left = matches!(self.rooms.membership(room, account), Some((_, Membership::Left)));
         if close.mode == CloseMode::Leave && stays {
             let nick = self.nick_of(account);
@@ -176,9 +177,10 @@ impl Chat {
     }
 }
 
-/// The last `limit` messages of a room as a read would find them now: those of a read a moment ago, and what was shown
-/// since. If the room has more, messages older than all of them belong to the page before. `None` if one of them has
-/// moved there: then another one takes its place, which was not read.
+/// Merges a recent disk read with the entries delivered since, giving the last `limit` messages
+/// that a read would find now. If the room has more, messages older than all those read belong to
+/// the previous page. Returns `None` if a message moved there, because its replacement was not
+/// read.
 fn with_recent<'a>(
     (mut lines, more): (Vec<Line>, bool),
     since: impl Iterator<Item = &'a Kept>,

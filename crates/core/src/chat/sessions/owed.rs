@@ -1,4 +1,4 @@
-//! What one client is owed: what it was told and has not taken, and what waits to be told.
+//! One client's pending output: what is in its send queue, and what is held back.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -9,19 +9,19 @@ use crate::types::id::{RequestId, RoomId};
 use crate::types::time::Key;
 use crate::wire::session::Item;
 
-/// An answer that waits.
+/// A response that is held back.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Answer {
-    /// As it is.
+    /// A complete item.
     Item(Item),
-    /// The name, as it is when the answer goes.
+    /// The nickname, as of the time that the response is sent.
     Named(RequestId),
-    /// A token of the password that was set.
+    /// A token for the newly set password.
     Token,
 }
 
 impl Answer {
-    /// Bytes it counts for.
+    /// Its size for queue accounting, in bytes.
     fn cost(&self) -> usize {
         match self {
             Self::Item(item) => cost_of(item),
@@ -30,24 +30,24 @@ impl Answer {
     }
 }
 
-/// See the module.
+/// The queued and held output of one session.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Owed {
-    /// What was delivered and has not left yet.
+    /// Output that was queued but not sent yet.
     pub(super) queue: Queue,
-    /// Rooms whose lines were dropped, and the least key of those.
+    /// Rooms with dropped entries, and the lowest dropped key in each.
     pub(super) gapped: BTreeMap<RoomId, Key>,
-    /// Answers that wait for an own event to be durable, with its number.
+    /// Responses waiting for an event of this server to become durable, with its sequence number.
     pub(super) answers: VecDeque<(u64, Answer)>,
-    /// What proves to the client that it has all that came before: it waits while lines are being
-    /// dropped, until the client knows of that.
+    /// Items that imply the client has everything before them. They wait while entries are being
+    /// dropped, until the gap is reported.
     proofs: VecDeque<Item>,
     /// Bytes of `answers` and `proofs`.
     pub(super) held_bytes: usize,
 }
 
 impl Owed {
-    /// Holds an answer back until this server has that many own events on its disk. Returns its bytes.
+    /// Holds a response until this server's log is durable up to `barrier`. Returns its size.
     pub(super) fn hold_answer(&mut self, barrier: u64, answer: Answer) -> usize {
         let cost = answer.cost();
         self.held_bytes += cost;
@@ -55,7 +55,7 @@ impl Owed {
         cost
     }
 
-    /// The next answer, if its time has come.
+    /// The next response, if it is ready.
     pub(super) fn take_answer(&mut self, durable: u64) -> Option<Answer> {
         self.answers.front().filter(|(barrier, _)| *barrier <= durable)?;
         let (_, answer) = self.answers.pop_front()?;
@@ -63,7 +63,7 @@ impl Owed {
         Some(answer)
     }
 
-    /// Holds a proof back until the client was told of the gap; gives its bytes.
+    /// Holds a proof until the gap is reported. Returns its size.
     pub(super) fn hold_proof(&mut self, proof: Item) -> usize {
         let cost = cost_of(&proof);
         self.held_bytes += cost;
@@ -78,17 +78,17 @@ impl Owed {
         Some(proof)
     }
 
-    /// Bytes that it was told and has not taken, and of answers that wait to be told.
+    /// The total size of queued and held output, in bytes.
     pub(super) const fn bytes(&self) -> usize {
         self.queue.bytes() + self.held_bytes
     }
 
-    /// Whether nothing waits to be told.
+    /// Whether nothing is held back.
     pub(super) fn holds_nothing(&self) -> bool {
         self.answers.is_empty() && self.proofs.is_empty() && self.gapped.is_empty()
     }
 
-    /// It is told nothing more of what was held back.
+    /// Drops everything that is held back.
     pub(super) fn forget_held(&mut self) {
         self.answers.clear();
         self.proofs.clear();

@@ -1,4 +1,4 @@
-//! Pages of lines: how much fits one, and whether it tells all there is.
+//! History pages: their size limit, and whether they are complete.
 
 use std::time::Duration;
 
@@ -9,19 +9,20 @@ use crate::types::id::{LinkId, RequestId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{Item, Line, LinkState, Page};
 
-/// The most bytes of lines in one page. Older lines are asked for again.
+/// The maximum size of a page's entries, in bytes. Older ones need another request.
 pub(crate) const PAGE_BYTES_MAX: usize = 512 * 1024;
 
-/// A disk that has been writing for this long is behind: what came meanwhile is not shown yet.
+/// A disk write that takes this long counts as lagging, because newer events are not shown yet.
 const SAVED_WITHIN: Duration = Duration::from_secs(1);
 
-/// A link with a round trip of this long is behind: what the other end holds is not known here.
+/// A link with this round-trip time counts as lagging, because the peer's state is not known here.
 const TOLD_WITHIN: Duration = Duration::from_secs(1);
 
 impl Chat {
-    /// Whether what is shown here is all that any server had on its disk some seconds ago. For that, all are linked,
-    /// live and have said what they hold, and what they say comes soon, by their answers to pings. Nothing is missing
-    /// but what this disk is about to have written, and nobody holds another content of a log.
+    /// Whether this server shows everything that any server had on disk a few seconds ago. That
+    /// requires all servers to be linked and live, to have reported what they hold, and to answer
+    /// pings promptly. Nothing may be missing except what this disk is about to write, and no log
+    /// may be forked.
     pub(super) fn is_complete(&self, node: &Node, now: Now) -> bool {
         let is_up = |link: &LinkId| {
             let (state, _) = node.health.link(*link);
@@ -53,13 +54,14 @@ impl Chat {
     }
 }
 
-/// Those of these events that are in that room. If a log exists twice, an event at that place may be another one.
+/// The events that belong to this room. If a log is forked, the event at a position may be a
+/// different one.
 pub(super) fn lines_in(room: RoomId, entries: Vec<Entry>) -> Vec<Line> {
     let in_room = entries.into_iter().filter(|entry| entry.event.room == room);
     in_room.map(|entry| Line { origin: entry.log.origin, event: entry.event }).collect()
 }
 
-/// The newest lines that fit a page, and whether older ones were cut off.
+/// The newest entries that fit a page, and whether older ones were cut off.
 pub(super) fn newest_lines(mut lines: Vec<Line>) -> (Vec<Line>, bool) {
     let mut bytes = 0;
     let fits = lines

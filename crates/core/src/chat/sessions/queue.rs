@@ -1,11 +1,13 @@
-//! What clients were told and have not taken, of each and of all together.
+//! Send queue accounting and backpressure, per client and server-wide.
 //!
-//! The bounds of a session are wide enough for a client that is slow for a while, but thousands that take nothing could
-//! still fill the memory. So all of them together have bounds, too. At those, clients with more than their share are
-//! cut off, first those that took nothing for longest. So clients that read are served, whatever others do.
+//! A session's limits tolerate a temporarily slow client, but thousands of stalled clients could
+//! still exhaust memory, so there are also server-wide limits. When those are reached, clients
+//! above their fair share are disconnected, longest stalled first. Clients that read are therefore
+//! served whatever others do.
 //!
-//! An answer is made for one client: their bytes add up. A line is in memory once, however many clients it waits for.
-//! What counts is how much was shown after the oldest line that somebody has not taken.
+//! A response is built for one client, so response sizes add up. A timeline entry is in memory
+//! once, however many clients it is queued for, so what counts is the traffic since the oldest
+//! unsent entry.
 
 use super::Sessions;
 use super::owed::Owed;
@@ -15,19 +17,20 @@ use crate::io::Severity;
 use crate::node::Node;
 use crate::types::id::SessionId;
 
-/// Bytes told so far, each item once. This is the clock that shows who takes nothing.
+/// The total bytes queued so far, counting each item once. This is the clock by which stalled
+/// clients are detected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Told {
     all: u64,
-    /// How many of these bytes were lines that went to more than one client.
+    /// The part of it that was entries for more than one client.
     lines: u64,
-    /// What `all` was when all queues were last looked at.
+    /// The value of `all` at the last scan of all queues.
     looked: u64,
-    /// The most bytes of lines that can have waited at that time.
+    /// An upper bound on the entry bytes queued at that time.
     waited: u64,
 }
 
-/// Who is told something.
+/// Whether an item goes to one session or several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum To {
     One,
@@ -41,7 +44,7 @@ impl To {
 }
 
 impl Told {
-    /// An item more, after it was put into the queues.
+    /// Counts an item after it was added to the queues.
     pub(super) const fn add(&mut self, cost: usize, to: To) {
         self.all += cost as u64;
         if matches!(to, To::Several) {
@@ -50,17 +53,17 @@ impl Told {
     }
 }
 
-/// What one session was told and has not taken.
+/// The accounting of one session's unsent output.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Queue {
     bytes: usize,
-    /// The most of these bytes that can have been told to it alone.
+    /// An upper bound on the bytes that are queued for this session alone.
     alone: usize,
-    /// What `Told::all` was when it last took something, or began to have something to take.
+    /// The value of `TrafficCounters::all` when the queue last drained or became non-empty.
     taken_at: u64,
-    /// All of it was told after `Told::lines` was this…
+    /// Everything in the queue was added after `TrafficCounters::lines` had this value.
     oldest: u64,
-    /// … and all but its first `before_mark` bytes after it was this.
+    /// Everything but the first `before_mark` bytes was added after it had this value.
     mark: u64,
     before_mark: usize,
 }
@@ -81,7 +84,7 @@ impl Queue {
         }
     }
 
-    /// This many bytes have left, the oldest first.
+    /// Accounts for this many bytes sent, oldest first.
     pub(super) fn take(&mut self, told: Told, bytes: usize) {
         self.bytes = self.bytes.saturating_sub(bytes);
         self.alone = self.alone.min(self.bytes);
@@ -92,27 +95,27 @@ impl Queue {
         }
     }
 
-    /// Bytes of lines shown since the oldest of it.
+    /// The bytes of entries delivered since the oldest item in the queue.
     const fn lag(&self, told: Told) -> u64 {
         if self.bytes == 0 { 0 } else { told.lines - self.oldest }
     }
 }
 
 impl Owed {
-    /// The most bytes that can have been made for it alone, told or held back.
+    /// An upper bound on the queued and held bytes that belong to this session alone.
     const fn alone(&self) -> usize {
         self.queue.alone + self.held_bytes
     }
 }
 
-/// Bytes of answers kept when those who take nothing were cut off.
+/// The response bytes that may remain after stalled clients are disconnected.
 const fn answers_kept(limits: &Limits) -> usize {
     limits.answers_bytes / 4 * 3
 }
 
 impl Sessions {
-    /// Who must go for the bounds of all queues to hold. It looks only each time an eighth of the smaller bound was
-    /// told, so that it costs little for each item.
+    /// The sessions to disconnect so that the server-wide limits hold. It scans only after each
+    /// eighth of the smaller limit in traffic, which keeps the cost per item low.
     fn overdue(&mut self, limits: &Limits) -> Vec<SessionId> {
         let told = self.told;
         let step = limits.answers_bytes.min(limits.lines_bytes) as u64 / 8;
@@ -120,7 +123,7 @@ impl Sessions {
             return Vec::new();
         }
         let lag_max = limits.lines_bytes as u64 / 4 * 3;
-        // Who has little to take keeps no lines in memory, however long ago it was told.
+        // Short queues pin little memory, however old their contents are.
         let waits = self.all.values().map(|session| session.owed.queue.bytes as u64).sum::<u64>();
         (self.told.looked, self.told.waited) = (told.all, waits.min(lag_max));
         let mut overdue = Vec::new();
@@ -138,7 +141,7 @@ impl Sessions {
             }
         }
         if bytes > answers_kept(limits) {
-            // Clients that have no more than their share go last.
+            // Clients within their fair share go last.
             let part = answers_kept(limits) / others.len();
             others
                 .sort_unstable_by_key(|(answers, taken_at, id)| (*answers <= part, *taken_at, *id));
@@ -153,7 +156,7 @@ impl Sessions {
         overdue
     }
 
-    /// The most bytes of answers that clients can have left untaken, and of lines, each counted once.
+    /// Upper bounds on the unsent bytes of responses and of entries, counting each entry once.
     pub(super) fn untaken(&self) -> (usize, u64) {
         let answers = self.all.values().map(|session| session.owed.alone());
         let lag = self.all.values().map(|session| session.owed.queue.lag(self.told)).max();
@@ -163,7 +166,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// Keeps what waits for all clients within its bounds.
+    /// Enforces the server-wide queue limits.
     pub(crate) fn relieve(&mut self, node: &mut Node) {
         let overdue = self.sessions.overdue(&node.config.limits);
         if overdue.is_empty() {
@@ -185,7 +188,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_queue_knows_since_when_it_waits_though_it_is_never_empty() {
+    fn queue_tracks_lag_while_never_empty() {
         let (mut told, mut queue) = (Told::default(), Queue::default());
         told.add(1000, To::Several); // before it came
         let mut show = |queue: &mut Queue, cost: usize| {
@@ -195,7 +198,7 @@ mod tests {
         };
         for _ in 0..100 {
             let told = show(&mut queue, 10);
-            // It takes what came before this.
+            // The client reads everything before this item.
             queue.take(told, queue.bytes() - 10);
             assert!(queue.lag(told) <= 30, "{queue:?}");
         }
@@ -209,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn what_one_was_told_alone_is_never_counted_for_less_than_it_is() {
+    fn exclusive_bytes_are_never_undercounted() {
         let (told, mut queue) = (Told::default(), Queue::default());
         queue.add(told, 10, To::Several);
         queue.add(told, 5, To::One);

@@ -1,8 +1,8 @@
-//! How much may be asked: token buckets, and what each request takes out of them.
+//! Rate limits: token buckets, and the cost of each request.
 //!
-//! The unit is one message. Whatever costs a server more (a register on every server's disk and in
-//! its memory, a page from the disk) takes more out of the same bucket, so that one rate an account
-//! bounds all it can cause, on however many connections.
+//! The unit is one message. More expensive work, such as a register on every server or a page from
+//! disk, takes more from the same bucket. One rate per account thus bounds all the load it can
+//! cause, on any number of connections.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -16,10 +16,10 @@ use crate::types::id::{AccountId, RequestId, RoomId, SessionId};
 use crate::types::time::{Now, Time};
 use crate::wire::session::Request;
 
-/// The most rooms with a rate of their own. Beyond that, the idle ones are forgotten.
+/// The maximum number of per-room buckets. At the limit, idle ones are dropped.
 const ROOM_RATES_MAX: usize = 4096;
 
-/// The most accounts with a rate of their own. Beyond that, the idle ones are forgotten.
+/// The maximum number of per-account buckets. At the limit, idle ones are dropped.
 pub(super) const ACCOUNT_RATES_MAX: usize = 65_536;
 
 /// A token bucket: `rate` a second, `burst` at once.
@@ -32,7 +32,7 @@ pub(super) struct Bucket {
 }
 
 impl Bucket {
-    /// So much a second, and as much at once.
+    /// A bucket whose burst equals its rate per second.
     pub(super) const fn new(rate: u32) -> Self {
         Self::with_burst(rate, rate)
     }
@@ -45,20 +45,21 @@ impl Bucket {
         Duration::from_micros(units.saturating_mul(1_000_000) / u64::from(self.rate.max(1)))
     }
 
-    /// Takes this many units, or says after how many milliseconds they are there. More than the whole bucket takes a
-    /// full one, and leaves it as empty as it costs.
+    /// Takes this many tokens, or returns the milliseconds to wait. A cost above the capacity needs
+    /// a full bucket, and leaves it in debt.
     pub(super) fn take(&mut self, now: Time, units: u64) -> Result<(), u32> {
         self.check(now, units)?;
         self.owe(now, units);
         Ok(())
     }
 
-    /// Whether this many units are there. If not, says after how many milliseconds they are.
+    /// Checks that this many tokens are available, or returns the milliseconds to wait.
     pub(super) fn check(&self, now: Time, units: u64) -> Result<(), u32> {
         let depth = self.span(u64::from(self.burst.max(1)));
         let debt = self.full_at.since(now);
         let allowed = depth.saturating_sub(self.span(units).min(depth));
-        // One unit of grace: rounding must not refuse somebody who keeps to the rate exactly.
+        // One token of slack, so that rounding does not refuse a client that keeps exactly to the
+        // rate.
         if debt > allowed + self.span(1) {
             let wait = debt.saturating_sub(allowed);
             return Err(u32::try_from(wait.as_millis()).unwrap_or(u32::MAX).max(1));
@@ -66,12 +67,12 @@ impl Bucket {
         Ok(())
     }
 
-    /// Takes this many units whether they are there or not. What comes next waits for them.
+    /// Takes this many tokens even if that causes a debt, which delays later requests.
     pub(super) fn owe(&mut self, now: Time, units: u64) {
         self.full_at = self.full_at.max(now) + self.span(units);
     }
 
-    /// Puts back what was taken for nothing.
+    /// Returns unused tokens.
     pub(super) fn put_back(&mut self, units: u64) {
         let micros = u64::try_from(self.span(units).as_micros()).unwrap_or(u64::MAX);
         self.full_at = Time::from_micros(self.full_at.as_micros().saturating_sub(micros));
@@ -82,18 +83,18 @@ impl Bucket {
     }
 }
 
-/// How much may still be asked of this server, and by whom.
+/// All rate limits of this server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Rates {
     pub(super) rooms: BTreeMap<RoomId, Bucket>,
     pub(super) accounts: BTreeMap<AccountId, Bucket>,
-    /// Accounts that may still be made.
+    /// The limit on new accounts.
     pub(super) guests: Bucket,
-    /// Entries of lists that may still be gone through.
+    /// The limit on list entries scanned.
     pub(super) lists: Bucket,
-    /// Passwords that may still be tried.
+    /// The limit on password attempts.
     pub(super) brake: Brake,
-    /// Conversations that accounts began on this server since it started.
+    /// The direct conversations that each account started on this server since its startup.
     pub(super) begun: BTreeMap<AccountId, BTreeSet<RoomId>>,
 }
 
@@ -109,7 +110,7 @@ impl Rates {
         }
     }
 
-    /// What messages of a room are taken out of.
+    /// The bucket for a room's messages.
     pub(super) fn room(&mut self, now: Time, room: RoomId, rate: u32) -> &mut Bucket {
         if self.rooms.len() >= ROOM_RATES_MAX {
             self.rooms.retain(|_, bucket| !bucket.is_full(now));
@@ -117,7 +118,7 @@ impl Rates {
         self.rooms.entry(room).or_insert(Bucket::new(rate))
     }
 
-    /// What requests of an account are taken out of: `fresh`, if it has not asked for long.
+    /// The bucket for an account's requests, which is `fresh` if the account has been idle.
     fn account(&mut self, now: Time, account: AccountId, fresh: Bucket) -> &mut Bucket {
         if self.accounts.len() >= ACCOUNT_RATES_MAX {
             self.accounts.retain(|_, bucket| !bucket.is_full(now));
@@ -127,8 +128,8 @@ impl Rates {
 }
 
 impl Sessions {
-    /// What a session's asking is taken out of: one bucket for all sessions of an account, which a
-    /// new connection does not fill again.
+    /// The bucket for a session's requests. All sessions of an account share one, so reconnecting
+    /// does not refill it.
     fn bucket(&mut self, now: Time, id: SessionId) -> Option<&mut Bucket> {
         let session = self.all.get_mut(&id)?;
         if session.phase == Phase::New {
@@ -138,7 +139,7 @@ impl Sessions {
         Some(self.rates.account(now, account, fresh))
     }
 
-    /// Takes what a session does out of its account's bucket.
+    /// Charges a request to the session's bucket.
     pub(super) fn pay(
         &mut self,
         now: Now,
@@ -150,8 +151,8 @@ impl Sessions {
         bucket.take(now.time, cost).map_err(|ms| busy(request, "too many requests; slow down", ms))
     }
 
-    /// Takes what a request turned out to cost when it was carried out. It is no longer refused for that, but what
-    /// comes next waits longer.
+    /// Charges a cost that was found during execution. The request is not refused for it, but later
+    /// ones wait longer.
     pub(super) fn owe(&mut self, now: Now, id: SessionId, cost: u64) {
         if let Some(bucket) = self.bucket(now.time, id) {
             bucket.owe(now.time, cost);
@@ -159,17 +160,18 @@ impl Sessions {
     }
 }
 
-/// The first message from one account to another makes a register on every server.
+/// The cost of the first direct message between two accounts, which creates a register on every
+/// server.
 pub(super) const NEW_CONVERSATION: u64 = 20;
-/// So does a new room, which everybody is shown.
+/// The cost of a new room, which also creates a register and is listed for everyone.
 pub(super) const NEW_ROOM: u64 = 20;
 
-/// What a request takes out of its account's bucket.
+/// The rate-limit cost of a request.
 pub(super) fn cost(request: &Request) -> u64 {
     match request {
         Request::Attach(_) => 5,
         Request::Status(_) => 20,
-        // One at a time, a small piece after the other.
+        // Only one runs at a time, in small steps.
         Request::Verify(_) => 100,
         request => feature(request).map_or(1, |ask| ask.cost()),
     }
@@ -183,7 +185,7 @@ mod tests {
         Time::from_micros(ms * 1000)
     }
 
-    /// How much is taken in ten seconds by one who always wants more.
+    /// The tokens that a greedy client gets in ten seconds.
     fn taken(mut bucket: Bucket, units: u64) -> u64 {
         (0..10_000)
             .map(|at| (0..100).filter(|_| bucket.take(ms(at), units).is_ok()).count())
@@ -192,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bucket_gives_its_rate_and_its_burst_whatever_the_pieces() {
+    fn bucket_yields_rate_and_burst_for_any_cost() {
         for units in [1, 7, 50] {
             let all = taken(Bucket::new(1000), units);
             assert!((10_900..=11_100).contains(&all), "{all} in pieces of {units}");
@@ -202,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_refused_is_told_when_it_works() {
+    fn refusal_gives_retry_delay() {
         let mut bucket = Bucket::new(10);
         while bucket.take(ms(0), 1).is_ok() {}
         let wait = bucket.take(ms(0), 5).unwrap_err();
@@ -211,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_larger_than_the_bucket_takes_a_full_one_and_pays_for_it() {
+    fn oversized_cost_needs_full_bucket_and_leaves_debt() {
         let mut bucket = Bucket::new(10);
         assert_eq!(bucket.take(ms(0), 100), Ok(()));
         assert!(bucket.take(ms(9_000), 10).is_err(), "it owes ten seconds");
@@ -219,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bucket_is_full_when_all_it_gave_is_back() {
+    fn bucket_is_full_after_refilling() {
         let mut bucket = Bucket::new(10);
         assert!(bucket.is_full(ms(0)));
         assert_eq!(bucket.take(ms(1000), 5), Ok(()));

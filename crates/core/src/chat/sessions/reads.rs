@@ -1,5 +1,5 @@
-//! What is read just now, and who goes on with the answer: one thing for each session, and everything at once for
-//! whoever has the disk verified.
+//! Disk reads in progress and their continuations: at most one per session, plus a verification of
+//! the whole disk.
 
 use std::collections::BTreeMap;
 
@@ -22,30 +22,32 @@ use crate::wire::session::{self, Request, Why};
 /// Why a session reads the disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Reading {
-    /// What it missed.
+    /// To catch up on what it missed.
     Missed,
-    /// The last lines of this room, which it opens; those shown from this place on belong to them.
+    /// To get the recent history of a room that it opens. Entries delivered from this position on
+    /// are merged in.
     Open(Open, RoomId, u64),
     /// A page.
     Page {
         request: RequestId,
         room: RoomId,
-        /// Whether it was all there was when it was asked for.
+        /// Whether the history was complete at the time of the request.
         complete: bool,
     },
-    /// Whether a message is known.
+    /// To check whether a message is a duplicate.
     Message(session::Send),
-    /// Whether a change was made that is asked for.
+    /// To check whether a requested change was already applied.
     Change(Box<Request>),
-    /// Whether a line is there that a feature's request is about.
+    /// To check that the message a feature request refers to exists.
     Line(Box<Request>),
-    /// No disk: a password that a feature's request is about, and which one the account had then.
+    /// Not a disk read: password work for a feature request, with the account's password at the
+    /// time.
     Password(Box<Request>, Option<Mid>),
-    /// The same of somebody who logs in.
+    /// Not a disk read: password work for a login.
     Login(Box<LoggingIn>),
 }
 
-/// See the module.
+/// The reads in progress, by token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Reads {
     of: BTreeMap<ReadToken, SessionId>,
@@ -58,7 +60,7 @@ impl Reads {
         Self { of: BTreeMap::new(), verifying: None, last: 1 }
     }
 
-    /// The token of one more read. It is odd: those of `node/` are even.
+    /// The next read token. It is odd, while those of `node/` are even.
     const fn next_token(&mut self) -> ReadToken {
         self.last += 2;
         ReadToken(self.last)
@@ -66,18 +68,18 @@ impl Reads {
 }
 
 impl Sessions {
-    /// The token of a read that is no session's.
+    /// A token for a read that belongs to no session.
     pub(crate) const fn read_token(&mut self) -> ReadToken {
         self.reads.next_token()
     }
 
-    /// Queues a read for a session; it takes no other request until the answer is there.
+    /// Starts a read for a session, which handles no other request until the result arrives.
     pub(super) fn read(&mut self, node: &mut Node, id: SessionId, why: Reading, query: Query) {
         let token = self.begin_read(id, why);
         node.say(Output::Read(token, query));
     }
 
-    /// Hands a password over; the session takes no other request until the answer is there.
+    /// Starts password work for a session, which handles no other request until the result arrives.
     pub(super) fn look_at_password(
         &mut self,
         node: &mut Node,
@@ -98,7 +100,7 @@ impl Sessions {
         token
     }
 
-    /// The answer is there: whose it is, and why he read.
+    /// Completes a read, and returns its session and purpose.
     pub(super) fn end_read(&mut self, token: ReadToken) -> Option<(SessionId, Reading)> {
         let id = self.reads.of.remove(&token)?;
         let reading = &mut self.all.get_mut(&id)?.asks.reading;
@@ -106,7 +108,7 @@ impl Sessions {
         Some((id, why))
     }
 
-    /// Nobody waits for what a session reads.
+    /// Abandons a session's read.
     pub(super) fn forget_read(&mut self, id: SessionId) {
         let reading = self.all.get(&id).and_then(|session| session.asks.reading.as_ref());
         if let Some((token, _)) = reading {
@@ -124,7 +126,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// The disk answered a session's question.
+    /// Handles the result of a session's disk query.
     pub(crate) fn on_session_read(
         &mut self,
         node: &mut Node,
@@ -149,7 +151,8 @@ impl Chat {
             }
             (Reading::Page { request, room, complete }, Rows::Page(lines, more)) => {
                 let complete = complete && self.is_complete(node, now);
-                // While the disk was read he may have been put out, and it may hold lines that waited for that.
+                // The user may have been removed during the read, and the page may hold entries
+                // that were withheld until then.
                 match self.check_reading(node, now, id, room) {
                     Ok(()) => self.page(node, id, (request, complete), lines, more),
                     Err((why, reason)) => self.refuse(node, id, refusal(request, why, reason)),

@@ -1,7 +1,7 @@
-//! The newest lines and message identities, in memory and bounded.
+//! Bounded in-memory caches of the newest timeline entries and message identities.
 //!
-//! Both say exactly what they can answer: a cursor or a message id from before what is kept goes
-//! to the disk, never to a guess.
+//! Both know exactly what they cover: an older cursor or message ID goes to the disk, and is never
+//! guessed at.
 
 use std::collections::{BTreeMap, VecDeque, btree_map};
 
@@ -14,7 +14,7 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// What was shown and written last.
+/// The caches of what was delivered and written most recently.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Newest {
     pub(super) lines: Recent,
@@ -23,7 +23,8 @@ pub(super) struct Newest {
 }
 
 impl Newest {
-    /// For a server that has so much on its disk, and knows no message id from before `mids_floor_ms`.
+    /// Empty caches for a server with `durable` on its disk, covering no message IDs before
+    /// `mids_floor_ms`.
     pub(super) fn new(limits: &Limits, durable: Vector, mids_floor_ms: u64) -> Self {
         Self {
             lines: Recent::new(limits.recent_lines, durable),
@@ -39,28 +40,28 @@ impl Newest {
     }
 }
 
-/// To whom a line is shown.
+/// The recipients of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Audience {
-    /// To those who have its room open.
+    /// The sessions that have its room open.
     Room,
-    /// To two accounts.
+    /// The two parties of a direct conversation.
     Direct(AccountId, AccountId),
 }
 
-/// A line that was shown.
+/// An entry that was delivered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Kept {
     pub(super) line: Line,
     pub(super) audience: Audience,
-    /// Where it stood before, if it moved.
+    /// Its previous position, if it moved.
     pub(super) from: Option<Key>,
     /// Other keys under which a client may have seen it.
     aliases: Vec<Key>,
 }
 
 impl Kept {
-    /// Whether a client with this cursor was told the message.
+    /// Whether a client with this cursor has received the message.
     pub(super) fn is_covered(&self, cursor: &Vector) -> bool {
         let own = [self.line.key()];
         let keys = own.iter().chain(&self.from).chain(&self.aliases);
@@ -68,14 +69,14 @@ impl Kept {
     }
 }
 
-/// The newest lines in the order in which this server showed them.
+/// The newest entries, in the order in which this server delivered them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Recent {
     lines: VecDeque<Kept>,
-    /// How many were dropped before the first.
+    /// The number of entries evicted so far.
     base: u64,
     max: usize,
-    /// Everything that a cursor must cover for the lines kept to be all it misses.
+    /// What a cursor must cover for the cache to hold everything that it misses.
     floor: Vector,
 }
 
@@ -95,26 +96,26 @@ impl Recent {
         }
     }
 
-    /// A message came once more, under a larger key. Looks at the newest lines first: a sender
-    /// repeats what it said a moment ago.
+    /// Records a duplicate of a message under a larger key. The search starts at the newest entry,
+    /// because senders retry recent messages.
     pub(super) fn alias(&mut self, of: Key, alias: Key) {
         if let Some(kept) = self.lines.iter_mut().rev().find(|kept| kept.line.key() == of) {
             kept.aliases.push(alias);
         }
     }
 
-    /// The place after the newest line.
+    /// The position after the newest entry.
     pub(super) fn end(&self) -> u64 {
         self.base + self.lines.len() as u64
     }
 
-    /// Lines from a place on; `None` if some of them were dropped.
+    /// The entries from a position on, or `None` if some were evicted.
     pub(super) fn from(&self, place: u64) -> Option<impl Iterator<Item = &Kept>> {
         let skip = usize::try_from(place.checked_sub(self.base)?).ok()?;
         Some(self.lines.iter().skip(skip))
     }
 
-    /// The place from which lines are all that a cursor misses, if they are all kept.
+    /// The position from which the cache holds everything that a cursor misses, if it does.
     pub(super) fn since(&self, cursor: &Vector) -> Option<u64> {
         cursor.covers_all(&self.floor).then_some(self.base)
     }
@@ -124,33 +125,35 @@ impl Recent {
     }
 }
 
-/// An identity by its message id first: that begins with the time, so what is new lies together.
+/// An identity ordered by message ID, which starts with a time, so that recent ones are adjacent.
 type ByMid = (Mid, AccountId, RoomId);
 
 const fn by_mid(identity: &Identity) -> ByMid {
     (identity.mid, identity.account, identity.room)
 }
 
-/// The newest message identities, and those of changes: exact for every message id from `floor_ms` on.
+/// The newest identities of messages and changes. It is exact for every message ID from `floor_ms`
+/// on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct RecentMids {
     known: BTreeMap<ByMid, Known>,
     order: VecDeque<Identity>,
     max: usize,
     floor_ms: u64,
-    /// The same for the names of changes. These may hold any time, and must not make messages ask the disk.
+    /// The same bound for change IDs. It is separate because they can hold any time, which must not
+    /// send messages to the disk.
     changes_floor_ms: u64,
 }
 
-/// What is known of a message.
+/// What is cached about a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Known {
     pub(super) key: Key,
-    /// Over its content.
+    /// A hash of its content.
     pub(super) content: u64,
 }
 
-/// What memory can say of a message identity.
+/// The result of looking up a message identity in the cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Recall {
     Known(Known),
@@ -173,7 +176,7 @@ impl RecentMids {
     pub(super) fn recall(&self, identity: &Identity) -> Recall {
         let ms = identity.mid.unix_ms();
         let may_be_on_disk = if identity.is_of_change() {
-            // A name that says no time is on no disk: see `keeps_name`.
+            // An ID without a time is never stored on disk: see `keeps_name`.
             (1..self.changes_floor_ms).contains(&ms)
         } else {
             ms < self.floor_ms
@@ -185,8 +188,8 @@ impl RecentMids {
         }
     }
 
-    /// A message is there; of several the smallest key counts. `content` is asked for what is not
-    /// known yet.
+    /// Records a message. Among duplicates the smallest key wins. `content` is called only when
+    /// needed.
     pub(super) fn note(&mut self, identity: Identity, key: Key, content: impl FnOnce() -> u64) {
         match self.known.entry(by_mid(&identity)) {
             btree_map::Entry::Occupied(mut held) => {
@@ -254,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_lines_are_kept_and_a_place_says_whether_all_after_it_are() {
+    fn cache_keeps_newest_entries_and_detects_eviction() {
         let mut recent = Recent::new(3, vector(10));
         assert_eq!((recent.end(), seqs(&recent, 0)), (0, Some(vec![])));
         for seq in 11..=13 {
@@ -262,7 +265,7 @@ mod tests {
         }
         recent.assert_invariants();
         assert_eq!((seqs(&recent, 0), seqs(&recent, 2)), (Some(vec![11, 12, 13]), Some(vec![13])));
-        // Who has seen all that was there before misses at most these.
+        // A cursor that covers everything earlier misses at most these.
         assert_eq!((recent.since(&vector(10)), recent.since(&vector(9))), (Some(0), None));
         recent.push(line(14), Audience::Room, None);
         recent.push(line(15), Audience::Room, None);
@@ -272,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_covered_under_any_key_it_had() {
+    fn entry_is_covered_under_any_of_its_keys() {
         let mut recent = Recent::new(3, Vector::new());
         let key = |origin: u128, seq| Key { origin: Origin::new(origin), ..line(seq).key() };
         recent.push(line(5), Audience::Room, Some(key(2, 9)));
@@ -291,7 +294,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "recent lines over their bound")]
-    fn more_lines_than_are_kept_break_a_rule() {
+    fn too_many_entries_violate_invariant() {
         let mut newest = Newest::new(&Limits::default(), Vector::new(), 0);
         newest.lines.push(line(1), Audience::Room, None);
         newest.lines.max = 0;
@@ -299,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_messages_are_known_and_older_ones_left_to_the_disk() {
+    fn old_message_ids_are_left_to_the_disk() {
         let mut mids = RecentMids::new(2, 100);
         let of = |ms: u64| Identity {
             room: RoomId::new(1),
@@ -325,7 +328,7 @@ mod tests {
         Identity::of_change(AccountId::new(1), Mid::at(ms, 1))
     }
 
-    /// Memory has room for one name, and changes of these were made one after the other.
+    /// A cache with space for one ID, after these two changes.
     fn after(names: [u64; 2]) -> RecentMids {
         let mut mids = RecentMids::new(1, 100);
         let key = Key { hlc: Hlc::at_ms(6000), ..line(1).key() };
@@ -334,7 +337,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_that_are_forgotten_send_older_changes_to_the_disk_and_no_message() {
+    fn evicted_changes_send_only_older_changes_to_the_disk() {
         let mids = after([5000, 6000]);
         let message = Identity { room: RoomId::new(1), ..change(200) };
         let recalled = [message, change(5000), change(5001)].map(|asked| mids.recall(&asked));
@@ -342,7 +345,7 @@ mod tests {
     }
 
     #[test]
-    fn no_disk_is_asked_for_a_change_whose_name_says_no_time_nor_because_of_one_far_ahead() {
+    fn timeless_or_far_future_change_ids_cause_no_disk_lookup() {
         let mids = after([9_000_000, 6000]);
         let recalled = [change(0), change(99), change(7000)].map(|asked| mids.recall(&asked));
         assert_eq!(recalled, [Recall::New, Recall::TooOld, Recall::New]);
@@ -350,7 +353,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "each is known once")]
-    fn a_message_that_is_known_twice_breaks_a_rule() {
+    fn duplicate_identity_violates_invariant() {
         let mut mids = RecentMids::new(2, 0);
         let identity =
             Identity { room: RoomId::new(1), account: AccountId::new(1), mid: Mid::new(1) };

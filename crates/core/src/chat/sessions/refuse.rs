@@ -1,7 +1,7 @@
-//! Saying no: what a client is told of a request that is not carried out.
+//! The responses to refused requests.
 //!
-//! Everybody is told a [`Refused`] with the nearest code of the first release. Before it, programs that can read it are
-//! told the exact reason, where there is one.
+//! Every client gets a [`Refused`] with the closest first-release code. Clients that can decode it
+//! first get the exact reason, if there is one.
 
 use super::Session;
 use crate::chat::Chat;
@@ -11,20 +11,20 @@ use crate::node::Node;
 use crate::types::id::{RequestId, SessionId};
 use crate::wire::session::{Item, Refused, Why};
 
-/// What a refusal names that is of the session as a whole.
+/// The request ID in a refusal of the whole session.
 pub(super) const SESSION: RequestId = RequestId(0);
-/// After how many milliseconds to try again what waits for the disk.
+/// The retry delay for a request that waits for the disk, in milliseconds.
 pub(super) const BUSY_MS: u32 = 200;
 
-/// The answer to a request that is not carried out.
+/// The response to a refused request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct No {
     /// Which request, or [`SESSION`].
     request: RequestId,
     pub(super) why: Why,
-    /// For people.
+    /// The human-readable reason.
     reason: String,
-    /// When to try again, if it is too much for now.
+    /// The retry delay, if the refusal is temporary.
     pub(super) retry_ms: u32,
 }
 
@@ -33,12 +33,12 @@ pub(super) fn refusal(request: RequestId, why: Why, reason: impl Into<String>) -
     No { request, why, reason: reason.into(), retry_ms }
 }
 
-/// A refusal for now, which says when to try again.
+/// A temporary refusal with a retry delay.
 pub(super) fn busy(request: RequestId, reason: impl Into<String>, retry_ms: u32) -> No {
     No { retry_ms: retry_ms.max(1), ..refusal(request, Why::Busy, reason) }
 }
 
-/// The same without saying of which request.
+/// Drops the request ID.
 impl From<No> for Refusal {
     fn from(no: No) -> Self {
         (no.why, no.reason)
@@ -46,26 +46,26 @@ impl From<No> for Refusal {
 }
 
 impl Chat {
-    /// Refuses a request; after all that its session caused before.
+    /// Refuses a request, after all earlier effects of its session.
     pub(super) fn refuse(&mut self, node: &mut Node, id: SessionId, no: No) {
         for item in self.told_as(id, no) {
             self.answer(node, id, item);
         }
     }
 
-    /// The same before the answers to its earlier requests.
+    /// Refuses a request ahead of the responses to earlier ones.
     pub(super) fn refuse_at_once(&mut self, node: &mut Node, id: SessionId, no: No) {
         for item in self.told_as(id, no) {
             self.deliver_answer(node, vec![id], item);
         }
     }
 
-    /// Ends a session that does not keep to the protocol.
+    /// Ends a session that violates the protocol.
     pub(super) fn protocol_error(&mut self, node: &mut Node, id: SessionId, why: &str) {
         self.turn_away(node, id, refusal(SESSION, Why::Protocol, why));
     }
 
-    /// What a session is told of that.
+    /// The items that report a rejection to a session.
     fn told_as(&self, id: SessionId, no: No) -> Vec<Item> {
         let No { request, why, reason, retry_ms } = no;
         let refused = Item::Refused(Refused { request, code: why.into(), reason, retry_ms });

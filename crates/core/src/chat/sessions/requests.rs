@@ -1,7 +1,7 @@
-//! Everything a client asks but messages: what is about its session here, the rest in
-//! [`crate::chat::features`].
+//! Dispatches client requests. Session requests are handled here, messages in `send.rs`, and the
+//! rest in [`crate::chat::features`].
 //!
-//! A request is judged once, here, against what is durable here; other servers do not judge it
+//! A request is checked once, against this server's durable state. Other servers do not check it
 //! again.
 
 use super::asks::Queued;
@@ -26,8 +26,8 @@ use crate::types::time::{Key, Now};
 use crate::wire::session::{Item, Plain, Pong, Request, Why};
 
 impl Sessions {
-    /// The event of a change that was made already, for a client that was not told so. It is not made again:
-    /// somebody may have changed the same thing since.
+    /// The event of a change that was already applied without its client being told. It is not
+    /// applied again, because someone may have changed the same thing since.
     pub(super) fn made(&self, id: SessionId, change: &Identity) -> Option<Key> {
         match self.newest.mids.recall(change) {
             Recall::Known(known) => Some(known.key),
@@ -39,8 +39,8 @@ impl Sessions {
         }
     }
 
-    /// Whether the disk is to be asked for a change before it is made: it may have been made before this run, or so
-    /// long ago that memory has forgotten it.
+    /// Whether a change must be looked up on disk first, because it may predate this run or have
+    /// been evicted from the cache.
     fn is_to_be_looked_up(&self, id: SessionId, change: &Identity) -> bool {
         let looked_up = self.all.get(&id).and_then(|session| session.asks.looked_up);
         looked_up.is_none_or(|(last, _)| last != change.mid)
@@ -49,7 +49,7 @@ impl Sessions {
 }
 
 impl Chat {
-    /// A client asks.
+    /// Handles a client's request.
     pub(crate) fn on_request(
         &mut self,
         node: &mut Node,
@@ -64,9 +64,10 @@ impl Chat {
             (Phase::New, Request::Attach(attach)) => self.attach(node, now, id, attach),
             (Phase::New, Request::Unattended(_)) => session.client.unattended = true,
             (Phase::New, request) if is_login(&request) => self.log_in(node, now, id, &request),
-            // What a server sees can be asked without an account.
+            // A server's status needs no account.
             (Phase::New, asked @ (Request::Status(_) | Request::Verify(_)))
-            // A client that was told that this server is dead wants to know, also while it waits.
+            // A client that was told this server is dead wants to check, even while it is
+            // attaching.
             | (Phase::New | Phase::Attaching(_), asked @ Request::Ping(_)) => {
                 session.asks.last = now.time;
                 let cost = rate::cost(&asked);
@@ -119,7 +120,7 @@ impl Chat {
         }
     }
 
-    /// Carries out what waits, in order, as far as it can be.
+    /// Executes a session's queued requests in order, as far as possible.
     pub(super) fn pump(&mut self, node: &mut Node, now: Now, id: SessionId) {
         loop {
             let durable = node.broadcast.durable().upto(node.own_log());
@@ -171,12 +172,12 @@ impl Chat {
             Request::Ping(Plain { request }) => self.pong(node, now, id, request),
             Request::Verify(Plain { request }) => self.verify(node, now, id, request),
             Request::Status(Plain { request }) => self.status(node, now, id, request),
-            // Features are carried out above, and the rest is never queued: see `on_request`.
+            // Features are handled above, and other requests are never queued: see `on_request`.
             _ => {}
         }
     }
 
-    /// The disk said whether it has the change that a request is for.
+    /// Resumes a request after its change was looked up on disk.
     pub(super) fn change_looked_up(
         &mut self,
         node: &mut Node,
@@ -194,7 +195,7 @@ impl Chat {
         }
     }
 
-    /// Carries out what is asked of a feature: once more, if it had to ask the disk for something first.
+    /// Executes a feature request. This runs again after any disk read that the request needs.
     pub(super) fn take_turn(
         &mut self,
         node: &mut Node,
@@ -205,7 +206,7 @@ impl Chat {
     ) {
         let asked = request_id(&request);
         let mid = match &request {
-            // A question is answered each time, whatever name it has.
+            // A read-only request is executed every time, whatever its ID.
             Request::Feature(asked) if features::effect(asked.number) == Effect::Changes => {
                 Some(asked.mid)
             }
@@ -219,7 +220,7 @@ impl Chat {
         }
         let made = change.and_then(|change| self.sessions.made(id, &change));
         if let Some(seq) = made.and_then(|key| not_durable(node, key)) {
-            // Another session asked for it a moment ago: this one is answered when it is on the disk.
+            // Another session just made this change. Respond once it is on disk.
             if let Some(session) = self.sessions.all.get_mut(&id) {
                 session.past.barrier = session.past.barrier.max(seq);
             }
@@ -242,7 +243,7 @@ impl Chat {
     }
 }
 
-/// The number of an own event that is not on the disk yet.
+/// The sequence number of this server's event, if it is not on disk yet.
 fn not_durable(node: &Node, key: Key) -> Option<u64> {
     let (own, event) = (node.own_log(), key.event());
     let waits = event.log == own && !node.broadcast.durable().covers(event);
@@ -264,7 +265,7 @@ const fn is_pipelined(request: &Request) -> bool {
     matches!(request, Request::Send(_) | Request::Ping(_))
 }
 
-/// Requests whose answers may be long: whoever has not taken those he asked for waits with them.
+/// Requests whose responses may be long. They wait until the client has read earlier ones.
 fn is_answered_at_length(request: &Request) -> bool {
     match request {
         Request::Status(_) => true,

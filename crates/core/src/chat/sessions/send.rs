@@ -1,8 +1,9 @@
-//! Messages: accepted once whatever happens to the connection, answered when they are safe.
+//! Sending messages: each is accepted exactly once despite reconnects, and acknowledged when it is
+//! safe.
 //!
-//! Message identity is (room, account, mid). A known identity is answered with that message's
-//! state and appends nothing; a second event of it can only come from another server that did not
-//! know the first yet, and the store makes it an alias.
+//! A message's identity is (room, account, mid). A known identity is answered with that message's
+//! state and appends nothing. A second event for it can only come from a server that did not know
+//! the first yet, and the store makes it an alias.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher as _};
@@ -30,17 +31,17 @@ use crate::wire::session::{
     Item, Level, Line, Replicated, Send, Sent, Target, Why, check_text, id_and_name,
 };
 
-/// How long a message that was refused as busy is waited for, after the time it was told to come again.
+/// How long to wait for a message that was refused as busy, beyond its retry delay.
 const AWAITED: Duration = Duration::from_secs(3);
 
-/// What to do where a bound of the configuration is reached.
+/// The advice given when a configured limit is reached.
 pub(super) const MORE: &str = "the server operator can raise the limit";
 
 /// The most message ids in one notice.
 const NOTICES_MAX: usize = 4096;
 
 impl Asks {
-    /// If several messages are to come again, the first one is taken first.
+    /// Reserves a busy-refused message's place in the order. Of several, the earliest goes first.
     pub(super) fn await_again(&mut self, now: Time, mid: Mid, no: &No) {
         if no.why == Why::Busy
             && self.awaited.is_none_or(|(first, until)| mid <= first || until <= now)
@@ -50,7 +51,7 @@ impl Asks {
         }
     }
 
-    /// For how many milliseconds a message is still to wait for an earlier one, if it is.
+    /// How many milliseconds a message must still wait for an earlier one, if any.
     fn waits_for_earlier(&self, now: Time, mid: Mid) -> Option<u32> {
         let (_, until) = self.awaited.filter(|(first, until)| *first < mid && now < *until)?;
         let wait = until.since(now).saturating_sub(AWAITED);
@@ -59,15 +60,15 @@ impl Asks {
 }
 
 impl Chat {
-    /// A message. The checks come first; nothing is changed by a refused one.
+    /// Handles a message. All checks come first, so a refused one changes nothing.
     pub(super) fn send_request(&mut self, node: &mut Node, now: Now, id: SessionId, send: Send) {
         if let Err(no) = self.accept(node, now, id, &send) {
             self.refuse_message(node, now, id, send.mid, no);
         }
     }
 
-    /// A message that is to be sent again later keeps its place: those behind it that are under
-    /// way already are refused as well, until it comes or its sender must have given it up.
+    /// Refuses a message. One that will be retried keeps its place: later ones already in flight
+    /// are also refused until it returns or its sender must have given up.
     pub(super) fn refuse_message(
         &mut self,
         node: &mut Node,
@@ -94,7 +95,7 @@ impl Chat {
         let account = session.account;
         let (room, body) = self.address(node, now, id, send)?;
         if let Err(no) = self.check_kept(request, room, send.mid) {
-            // Somebody who may not know of the room does not learn what it keeps.
+            // A user who must not know of the room does not learn its retention cutoff.
             if let Some(name) = send.to.room_name()
                 && Rules::of(&self.rooms, room).door == Door::Invited
             {
@@ -115,7 +116,7 @@ impl Chat {
         }
     }
 
-    /// The disk said whether it knows the message.
+    /// Resumes a message after it was looked up on disk.
     pub(super) fn send_looked_up(
         &mut self,
         node: &mut Node,
@@ -130,7 +131,7 @@ impl Chat {
             (line.event.room, Known { key: line.key(), content })
         });
         let result = self.address(node, now, id, send).and_then(|(room, body)| {
-            // While the disk was read another session of the account may have sent it.
+            // Another session of the account may have sent it during the read.
             let identity = Identity { room, account, mid: send.mid };
             let known = found.or_else(|| match self.sessions.newest.mids.recall(&identity) {
                 Recall::Known(known) => Some((room, known)),
@@ -139,7 +140,7 @@ impl Chat {
             match known {
                 Some((room, known)) => self.answer_known(node, now, id, send, (room, &body), known),
                 None => {
-                    // The disk and the clock may have changed, too.
+                    // The state of the disk and the clock may also have changed.
                     Self::check_writable(node, send.request)?;
                     self.append_message(node, now, id, send, (room, &body))
                 }
@@ -150,7 +151,8 @@ impl Chat {
         }
     }
 
-    /// A message of an id below the room's floor would be gone at once, and may have been there.
+    /// Refuses a message whose ID predates the room's retention cutoff. It would be erased
+    /// immediately, and may be a duplicate.
     fn check_kept(&self, request: RequestId, room: RoomId, mid: Mid) -> Result<(), No> {
         if !is_below_floor(mid, self.rooms.floor_ms(room)) || bug!(FloorOnStamp) {
             return Ok(()); // a stamp of now is above every floor
@@ -159,7 +161,7 @@ impl Chat {
         Err(refusal(request, Why::Expired, why))
     }
 
-    /// Where a message goes, and its body.
+    /// A message's room and body.
     fn address(
         &mut self,
         node: &Node,
@@ -209,7 +211,8 @@ impl Chat {
                 let account = self.sessions.account(id);
                 access::check_unambiguous(&self.rooms, account, name, room).map_err(refused)?;
             }
-            // Whoever was put out says nothing new there. What he said before stands, also when he says it again.
+            // A removed user cannot post anything new. A retry of an earlier message still
+            // succeeds.
             self.check_saying(node, now, (id, request), (room, name))?;
             self.check_found(node, now, id, (room, name), Naming::Implicit).map_err(refused)?;
         }
@@ -255,17 +258,17 @@ impl Chat {
         Ok(())
     }
 
-    /// Whom a line of a room calls: people who are in it, and not who wrote it. A direct message calls
-    /// whoever gets it, and need not say so.
+    /// The participants that a room message mentions, excluding its sender. A direct message always
+    /// notifies its recipient, and lists nobody.
     fn mentioned(&self, room: RoomId, writer: AccountId, body: &Body) -> Vec<AccountId> {
         let Body::Msg(Msg { text, .. }) = body else { return Vec::new() };
         let is_called = |who: &AccountId| *who != writer && self.takes_part(room, *who);
         mentions(text, &self.rooms, is_called)
     }
 
-    /// Whether this session may begin a conversation. The total counts only those on the disk, so a few more may pass
-    /// that begin in the same milliseconds. An account's own bound counts only those it began itself: nobody is kept
-    /// from beginning one by people who write to him.
+    /// Checks that this session can start a direct conversation. The total counts only persisted
+    /// ones, so a few concurrent extras may pass. The per-account limit counts only those that the
+    /// account started, so that others cannot use it up by writing to them.
     fn check_begun(
         &self,
         node: &Node,
@@ -336,7 +339,7 @@ impl Chat {
         self.sessions.acks.wait(key.event(), waiter);
     }
 
-    /// Answers those who waited for messages that are safe by now.
+    /// Acknowledges the messages that have become safe.
     pub(crate) fn check_acks(&mut self, node: &mut Node, now: Now) {
         for log in self.sessions.acks.logs() {
             self.answer_replicated(node, log);
@@ -352,12 +355,12 @@ impl Chat {
         }
     }
 
-    /// Everything of a log that is on a majority of disks is answered for good.
+    /// Sends the final acknowledgement for everything in a log that is on a majority of disks.
     fn answer_replicated(&mut self, node: &mut Node, log: Log) {
-        // Only what was shown here: an answer proves to its client all that came before it in the
-        // log, so it must not overtake the lines that wait for a slow disk.
+        // Only up to what was delivered here. An acknowledgement implies everything before it in
+        // the log, so it must not overtake entries that wait for a slow disk.
         let upto = node.broadcast.replicated_upto(log).min(node.broadcast.durable().upto(log));
-        // A line that would not be shown anywhere is not safe yet.
+        // A message that no server would show is not safe yet.
         let upto = if log == node.own_log() { self.withheld.vouched(node, upto) } else { upto };
         let mut notices: BTreeMap<SessionId, Vec<(Mid, u16)>> = BTreeMap::new();
         for (seq, waiters) in self.sessions.acks.replicated(log, upto) {
@@ -379,7 +382,7 @@ impl Chat {
         }
     }
 
-    /// An event is on this disk: those who asked for no more, or waited too long, are answered.
+    /// Acknowledges a locally stored event to waiters that asked for no more, or have timed out.
     fn answer_stored(&mut self, node: &mut Node, event: EventId) {
         let replicas = self.replicas(node, event);
         for waiter in self.sessions.acks.content_with_stored(event) {
@@ -400,7 +403,7 @@ impl Chat {
     }
 }
 
-/// How a message is meant.
+/// The manner of a message, such as an action.
 fn meant(body: &Body) -> Manner {
     match body {
         Body::Msg(Msg { text, .. }) | Body::Direct(Direct { text, .. }) => Manner::of(text).0,
@@ -408,8 +411,8 @@ fn meant(body: &Body) -> Manner {
     }
 }
 
-/// Eight bytes over what a message says, without the names that may change between retries. They
-/// are compared on this server alone, and only with what the same account said.
+/// An eight-byte hash of a message's text, without the names that may change between retries. It is
+/// compared only on this server, and only within one account.
 pub(super) fn content(body: &Body) -> u64 {
     let text = match body {
         Body::Msg(msg) => &msg.text,

@@ -1,5 +1,6 @@
-//! Lines that a client has shown: whoever reads them there need not be shown them anywhere else. Direct messages are
-//! marked here, at once; rooms are marked in `chat/marks.rs`.
+//! Marks the entries that a client has displayed, so that the user's other devices need not show
+//! them as new. Direct messages are marked here immediately; rooms are marked in
+//! `chat/read_markers.rs`.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +14,7 @@ use crate::types::time::Key;
 use crate::types::vector::Vector;
 
 impl Turn<'_> {
-    /// The asker's client has shown these lines.
+    /// Marks these entries as displayed by the requester's client.
     pub(crate) fn mark(&mut self, shown: &[(RoomId, Key)]) -> Result<(), Refusal> {
         let shown = self.chat.sessions.meant(self.id, shown);
         let account = self.account();
@@ -24,8 +25,8 @@ impl Turn<'_> {
         let unattended = session.is_some_and(|session| session.client.unattended);
         for room in rooms {
             let held = self.chat.seen_by(self.id, room);
-            // Only what is news is written, so that a mark is as long as its request, whatever
-            // was marked before: the register joins them.
+            // Write only what is new, so that a mark is no longer than its request. The register
+            // merges it with earlier marks.
             let mut news = Vector::new();
             for (_, key) in shown.iter().filter(|(of, _)| *of == room) {
                 let event = key.event();
@@ -47,8 +48,8 @@ impl Turn<'_> {
 }
 
 impl Chat {
-    /// What a session need not be shown of a conversation: what the account's person has read; where
-    /// no person reads along, also what programs were shown.
+    /// What a session need not receive of a conversation: what the user has read and, for an
+    /// unattended session, also what unattended clients have received.
     pub(super) fn seen_by(&self, id: SessionId, room: RoomId) -> Vector {
         let Some(session) = self.sessions.all.get(&id) else { return Vector::new() };
         let mut seen = self.rooms.seen(room, session.account);

@@ -1,15 +1,15 @@
-//! How long a request may be, and what it costs in memory while it waits.
+//! Request size limits, and the memory that a queued request uses.
 //!
-//! Checked on arrival, before anything of a request is kept.
+//! They are checked on arrival, before the request is queued.
 
 use crate::chat::features::{Text, feature, unread};
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::wire::session::{Request, Target};
 
-/// The most bytes that a feature's request may have: some names and a topic.
+/// The maximum size of a feature request in bytes, enough for some names and a topic.
 const ASKED_BYTES_MAX: usize = 4096;
 
-/// Bytes of a request in memory.
+/// The size of a request in memory, in bytes.
 pub(super) fn bytes(request: &Request) -> usize {
     let more = match unread(request) {
         Some(what) => what.len(),
@@ -20,7 +20,7 @@ pub(super) fn bytes(request: &Request) -> usize {
     size_of::<Request>() + more
 }
 
-/// What is too long in a request, in words; nothing in most.
+/// The error message for a request that is too long, if it is.
 pub(super) fn too_long(request: &Request) -> Option<String> {
     let text = with_texts(request, |texts| {
         let Text { what, text, max } = texts.iter().find(|text| text.text.len() > text.max)?;

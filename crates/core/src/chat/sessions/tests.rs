@@ -1,4 +1,4 @@
-//! One server alone: its sessions against requests that no client of ours makes.
+//! Tests of a single server's sessions, including requests that our own clients never send.
 
 mod access;
 mod accounts;

@@ -1,4 +1,5 @@
-//! Tokens: what a client has seen and caused here, sealed, so that the next server knows what must be there first.
+//! Session tokens: a sealed record of what a client has seen and written, so that the next server
+//! knows what it must have first.
 
 use crate::chat::Chat;
 use crate::node::Node;
@@ -9,14 +10,14 @@ use crate::types::vector::Vector;
 use crate::wire::session::{Item, Line, TokenBytes};
 
 impl Chat {
-    /// A client that goes takes along what it wrote and saw here. It may come to another server at once, which then
-    /// fetches that, or says that it lacks it.
+    /// Sends a departing client a token for everything that it wrote and saw here. If it attaches
+    /// elsewhere immediately, that server fetches those events or reports them missing.
     pub(super) fn give_last_token(&mut self, node: &mut Node, id: SessionId) {
         let unsafe_yet = node.broadcast.not_everywhere();
         self.give_token(node, id, &unsafe_yet);
     }
 
-    /// A client that reads lines that none of its tokens covers takes those along, too.
+    /// Sends a new token if the client reads entries that its tokens do not cover.
     pub(super) fn cover(&mut self, node: &mut Node, id: SessionId, lines: &[Line]) {
         let Some(session) = self.sessions.all.get(&id) else { return };
         if lines.iter().any(|line| !session.past.told.covers(line.key().event())) {
@@ -24,7 +25,7 @@ impl Chat {
         }
     }
 
-    /// A newer token, if it covers more than the last.
+    /// Sends a new token if it covers more than the last.
     pub(super) fn give_token(&mut self, node: &mut Node, id: SessionId, not_everywhere: &Vector) {
         let durable = self.withheld.shown(node.broadcast.durable());
         let Some(session) = self.sessions.all.get(&id) else { return };
@@ -42,7 +43,7 @@ impl Chat {
         self.deliver_answer(node, vec![id], Item::Token(TokenBytes { token, vector }));
     }
 
-    /// Tokens to those whose time has come.
+    /// Sends the periodic tokens that are due.
     pub(super) fn give_tokens(&mut self, node: &mut Node, now: Now) {
         let mut not_everywhere = None;
         while let Some(id) = self.sessions.due.take_token(now.time) {
@@ -58,7 +59,8 @@ impl Chat {
     }
 }
 
-/// A token of an account: how its bearer got in, and what must be there where he attaches with it.
+/// Builds an account's token, with its credentials and the events that a server must have before it
+/// attaches.
 pub(super) fn seal(
     node: &Node,
     account: AccountId,

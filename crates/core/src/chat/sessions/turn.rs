@@ -1,5 +1,6 @@
-//! One request being carried out: who asks, and all that a feature may do about it. What belongs to one subject stands
-//! with that: taking a name in `claims.rs`, making a room in `making.rs`.
+//! The context of a request being executed: the requester, and the operations available to a
+//! feature. Methods on a single topic are defined with that topic, such as claiming a name in
+//! `nick_claims.rs` and creating a room in `create.rs`.
 
 use serde::Serialize;
 
@@ -22,80 +23,80 @@ use crate::types::id::{AccountId, EventId, Mid, RequestId, RoomId, SessionId, Sl
 use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::{Item, Mode, Plain, Request, Why, id_and_name};
 
-/// How many lines a room shows first when a feature's request opened it: a page.
+/// How many entries are sent when a feature request opens a room: one page.
 const LINES: u32 = 50;
 
-/// See the module.
+/// A request being executed, and a feature's access to the server.
 pub(crate) struct Turn<'a> {
     pub(super) chat: &'a mut Chat,
     pub(super) node: &'a mut Node,
     pub(super) now: Now,
-    /// Whose request it is.
+    /// The requesting session.
     pub(super) id: SessionId,
-    /// Which of his requests.
+    /// The request's ID.
     pub(super) request: RequestId,
-    /// The asker's name for a change.
+    /// The client's ID for the change.
     pub(super) mid: Option<Mid>,
-    /// All of the request: it is carried out once more when the disk has answered.
+    /// The complete request, kept so that it can be executed again after a disk read.
     pub(super) whole: &'a Request,
-    /// See [`Self::look_for`].
+    /// See [`Self::find_message`].
     pub(super) sought: Sought,
 }
 
-/// Whether the line that a request is about is there, and kept.
+/// Whether the message that a request refers to exists and is retained.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Sought {
     /// Only the disk knows.
     Unknown,
-    /// It is.
+    /// It exists.
     There,
-    /// It is not.
+    /// It does not exist.
     Missing,
 }
 
 impl Turn<'_> {
-    /// The rooms and people as they are on this server's disk.
+    /// The state of rooms and users on this server's disk.
     pub(crate) const fn rooms(&self) -> &Rooms {
         &self.chat.rooms
     }
 
-    /// Who is where.
+    /// The presence of users.
     pub(crate) const fn presence(&self) -> &Presence {
         &self.chat.presence
     }
 
-    /// Who asks.
+    /// The requester's account.
     pub(crate) fn account(&self) -> AccountId {
         self.chat.sessions.account(self.id)
     }
 
-    /// The name of who asks.
+    /// The requester's nickname.
     pub(crate) fn nick(&self) -> String {
         self.nick_of(self.account())
     }
 
-    /// The name somebody goes by.
+    /// An account's nickname.
     pub(crate) fn nick_of(&self, account: AccountId) -> String {
         self.chat.nick_of(account)
     }
 
-    /// Who goes by a name.
+    /// Looks up an account by nickname.
     pub(crate) fn person(&self, nick: &str) -> Result<AccountId, Refusal> {
         let nobody = || (Why::NoSuchPerson, format!("no user is named {nick:?}"));
         self.rooms().account(nick).ok_or_else(nobody)
     }
 
-    /// The room that a name means, whether it exists or not.
+    /// Resolves a room name, whether or not the room exists.
     pub(crate) fn room_of(&mut self, name: &str) -> Result<RoomId, Refusal> {
         self.chat.room_of(self.node, self.id, name)
     }
 
-    /// The room that a request means, and its name there.
+    /// Resolves a request's room reference to an ID and the name given.
     fn meant<'a>(&mut self, said: &'a str) -> Result<(RoomId, &'a str), Refusal> {
         self.chat.room_meant(self.node, self.id, said)
     }
 
-    /// The room that a request means, if the asker may know of it.
+    /// Resolves a room reference, if the requester is allowed to know of the room.
     pub(crate) fn room(&mut self, said: &str) -> Result<RoomId, Refusal> {
         let (room, name) = self.meant(said)?;
         let is_by_name = name == said;
@@ -108,8 +109,8 @@ impl Turn<'_> {
         Ok(room)
     }
 
-    /// The room that a request means, whether it exists or not, to read in it. If the asker may not know of it, this is
-    /// a room where nothing is, the same as when there is none.
+    /// Resolves a room reference for reading, whether or not the room exists. A room hidden from
+    /// the requester resolves to an empty one, like a nonexistent room.
     pub(crate) fn room_to_read(&mut self, said: &str) -> Result<RoomId, Refusal> {
         let (room, name) = self.meant(said)?;
         match self.judge(room, Deed::Read) {
@@ -124,17 +125,17 @@ impl Turn<'_> {
         self.rooms().name(room).map(str::to_string).ok_or_else(access::nowhere)
     }
 
-    /// Whether somebody is in a room, as a member or while a session lasts.
+    /// Whether a user is a member of a room or has it open.
     pub(crate) fn is_in(&self, room: RoomId, account: AccountId) -> bool {
         self.chat.takes_part(room, account)
     }
 
-    /// The servers at which somebody is attached, with that room open if one is named.
+    /// The servers on which a user is attached, with this room open if one is given.
     pub(crate) fn servers_of(&self, account: AccountId, room: Option<RoomId>) -> Vec<Slot> {
         self.presence().servers(account, room, &self.node.config.me.slot)
     }
 
-    /// The servers' clock, unix milliseconds.
+    /// The cluster's clock, in Unix milliseconds.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.node.clock.told_ms(self.now)
     }
@@ -144,13 +145,13 @@ impl Turn<'_> {
         self.node.config.timing.max_skew_ms
     }
 
-    /// Whether the asker may do that with a room that he named by its id.
+    /// Checks the requester's permission in a room given by ID.
     pub(crate) fn may(&self, room: RoomId, deed: Deed) -> Result<(), Refusal> {
         self.rooms().name(room).ok_or_else(access::nowhere)?;
         self.judge(room, deed).map_err(|denied| denied.words_by_id(self.rooms(), room, deed))
     }
 
-    /// The room that a request means, if the asker may do that with it.
+    /// Resolves a room reference and checks the requester's permission in it.
     pub(crate) fn may_in(&mut self, said: &str, deed: Deed) -> Result<RoomId, Refusal> {
         let room = self.room(said)?;
         self.judge(room, deed).map_err(|denied| denied.words(id_and_name(said).1, deed))?;
@@ -161,38 +162,38 @@ impl Turn<'_> {
         self.chat.judge(self.clock_ms(), (self.account(), room), deed)
     }
 
-    /// Whether somebody may not come into a room now.
+    /// Whether a user is currently banned from a room.
     pub(crate) fn is_banned(&self, room: RoomId, account: AccountId) -> bool {
         let out = access::out_of(self.rooms(), self.clock_ms(), (account, room));
         out.is_some_and(|out| out.ban.is_some())
     }
 
-    /// What stands behind the ban of somebody: see [`crate::chat::addresses`].
+    /// The address part of a new ban: see [`crate::chat::addresses`].
     pub(crate) fn bar(&self, room: RoomId, account: AccountId) -> Option<Barred> {
         self.chat.bar(self.clock_ms(), (room, account))
     }
 
-    /// Since when the asker is kept out of a room for where he comes from, in unix milliseconds; also if he was let
-    /// in since.
+    /// Since when an address ban applies to the requester in a room, in Unix milliseconds, even if
+    /// they were admitted since.
     pub(crate) fn barred_since(&self, room: RoomId) -> Option<u64> {
         self.chat.barred_since(self.clock_ms(), room, self.account())
     }
 
-    /// Whether this server has all that the asker saw elsewhere. If not, what is here may be older than what he wants
-    /// to change. Check this before you write nothing because it is so already, or refuse because something is not
-    /// there.
+    /// Whether this server has everything that the requester saw elsewhere. If not, the local state
+    /// may be older than what they want to change. Check this before skipping a write as redundant,
+    /// or refusing because something is missing.
     pub(crate) fn is_abreast(&self) -> bool {
         let session = self.chat.sessions.all.get(&self.id);
         session.is_some_and(|s| self.node.broadcast.durable().covers_all(&s.past.lacked))
     }
 
-    /// For a change that was made already: whether it wrote this register, or somebody did after it. A server that died
-    /// may have told the others only a part of the change.
+    /// For a retried change: whether it, or a later one, wrote this register. A crashed server may
+    /// have replicated only part of the change.
     pub(crate) fn has_written(&self, register: &RegisterKey) -> bool {
         self.rooms().winner(register) >= self.made()
     }
 
-    /// Writes a register. What the asker is told afterwards waits until it is on this server's disk.
+    /// Writes a register. Later responses to the requester wait until it is on this server's disk.
     pub(crate) fn write(
         &mut self,
         register: RegisterKey,
@@ -203,18 +204,19 @@ impl Turn<'_> {
         self.chat.write(self.node, self.now, self.id, (register, self.mid), room, body)
     }
 
-    /// Whether features may write changes: see [`Self::change`].
+    /// Checks that features can write changes: see [`Self::change`].
     pub(crate) fn may_change(&self) -> Result<(), Refusal> {
         self.node.may_use_changes().map_err(|why| (Why::Forbidden, why))
     }
 
-    /// Whether a write of that register would count: it does not if a clock far ahead wrote it last. Ask this of
-    /// all before the first, if you write several things of which each is nothing without the others.
+    /// Checks that a write to this register would take effect, which it does not if a clock far
+    /// ahead wrote it last. For writes that belong together, check all registers before writing the
+    /// first.
     pub(crate) fn must_reach(&self, register: RegisterKey) -> Result<(), Refusal> {
         self.chat.stamp_floor(self.node, self.now, Hlc::default(), register).map(drop)
     }
 
-    /// Writes what a feature keeps about something in a room.
+    /// Writes a feature's register in a room.
     pub(crate) fn change(
         &mut self,
         feature: u16,
@@ -228,7 +230,7 @@ impl Turn<'_> {
         self.change_as(by, (feature, room, about), merge, value).map(drop)
     }
 
-    /// The same in the name of some account.
+    /// Writes a feature's register on behalf of any account.
     pub(super) fn change_as(
         &mut self,
         by: (AccountId, Option<Mid>, Hlc),
@@ -241,7 +243,7 @@ impl Turn<'_> {
         Ok(key)
     }
 
-    /// Messages of a room are gone, if their ids are from that unix millisecond or before.
+    /// Deletes a room's messages whose IDs are from this Unix millisecond or earlier.
     pub(crate) fn set_floor(&mut self, room: RoomId, ms: u64) -> Result<(), Refusal> {
         let floor =
             write_floor(self.node, self.now, room, ms).map_err(|why| (Why::Invalid, why))?;
@@ -249,12 +251,12 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// From now on, the person whom that kick is about counts as put out of the room.
+    /// Puts a kick into force immediately, before it is on disk.
     pub(crate) fn put_out_from_now_on(&mut self, room: RoomId, kick: Kick) {
         self.put_out(room, kick, None);
     }
 
-    /// The same, and he may not come back for this many milliseconds; 0: for good.
+    /// Puts a ban of this many milliseconds into force immediately; 0 means permanent.
     pub(crate) fn banned_from_now_on(&mut self, room: RoomId, kick: Kick, for_ms: u64) {
         self.put_out(room, kick, Some(Left::of(for_ms)));
     }
@@ -265,7 +267,7 @@ impl Turn<'_> {
         self.chat.sessions.coming.kicking.insert((room, kick.account), Kicking { seq, out });
     }
 
-    /// Makes somebody a member, as if he had joined.
+    /// Makes a user a member, as if they had joined.
     pub(crate) fn take_in(&mut self, room: RoomId, account: AccountId) -> Result<(), Refusal> {
         let member = RegisterKey::Member(room, account);
         let seen = self.chat.stamp_floor(self.node, self.now, Hlc::default(), member)?;
@@ -277,8 +279,9 @@ impl Turn<'_> {
         Ok(())
     }
 
-    /// Has the asker join a room once all that he caused is on the disk. The open room is the answer. If this request
-    /// brought him in before, he only looks in: somebody may have put him out since.
+    /// Joins the requester to a room once their writes are on disk, and responds by opening it. If
+    /// this request already joined them once, they only watch, because they may have been kicked
+    /// since.
     pub(crate) fn open(&mut self, room: String) {
         let is_over = self.has_come(&room) || self.was_put_out_since(&room);
         let mode = if is_over { Mode::Watch } else { Mode::Join };
@@ -286,25 +289,26 @@ impl Turn<'_> {
         self.chat.sessions.go_on_with(self.id, open.into());
     }
 
-    /// Whether the asker came into a room, or went, after this request had begun to be carried out.
+    /// Whether the requester joined or left a room after this request was first executed.
     fn has_come(&mut self, name: &str) -> bool {
         let Ok(room) = self.room_of(name) else { return false };
         let member = RegisterKey::Member(room, self.account());
         self.made().is_some_and(|begun| self.rooms().winner(&member) > Some(begun))
     }
 
-    /// Where the request stands, if it is for a change that was made already, or a part of it.
+    /// The key of this request's change, if it was already applied in whole or in part.
     pub(super) fn made(&self) -> Option<Key> {
         let change = Identity::of_change(self.account(), self.mid?);
         self.chat.sessions.made(self.id, &change)
     }
 
-    /// Has the request carried out once more when all that it caused is on the disk. The second time gives the answer.
+    /// Executes the request again once its writes are on disk. The second run responds.
     pub(crate) fn once_more(&mut self) {
         self.chat.sessions.go_on_with(self.id, self.whole.clone());
     }
 
-    /// The same, once the linked servers have heard of that, too: if the asker moves to one of them, it is there.
+    /// Executes the request again once the linked servers also have its writes, so that the
+    /// requester finds them after moving to one.
     pub(crate) fn once_more_when_settled(&mut self) {
         if let Some(session) = self.chat.sessions.all.get_mut(&self.id) {
             let event = EventId { log: self.node.own_log(), seq: session.past.barrier };
@@ -314,25 +318,25 @@ impl Turn<'_> {
         self.once_more();
     }
 
-    /// Reads a page of a room from the disk, which is the answer.
+    /// Responds with a page of a room, read from disk.
     pub(crate) fn read_page(&mut self, room: RoomId, before: Key, limit: usize) {
         let within = self.node.broadcast.durable().clone();
         self.read(room, Query::Page { room, before, limit, within });
     }
 
-    /// Reads some messages of a room from the disk; those that are kept are the answer.
+    /// Responds with those of these messages that are still retained, read from disk.
     pub(crate) fn read_lines(&mut self, room: RoomId, messages: Vec<Identity>) {
         self.read(room, Query::Lines(messages));
     }
 
-    /// Reads one event of a room from the disk, by its place; a page with it is the answer.
+    /// Responds with a page holding the event with this key, read from disk.
     pub(crate) fn read_event(&mut self, room: RoomId, at: Key) {
         let EventId { log, seq } = at.event();
         self.read(room, Query::Events { log, from: seq, to: seq, bytes_max: 1 });
     }
 
-    /// Looks for the line that the request is about. While that is unknown the disk is asked, and the request
-    /// is carried out once more with the answer: leave it at that for now.
+    /// Looks up the message that the request refers to. If the result is `Unknown`, a disk read has
+    /// started and the request will be executed again, so return for now.
     pub(crate) fn look_for(&mut self, line: Identity) -> Sought {
         if self.sought == Sought::Unknown {
             let why = Reading::Line(Box::new(self.whole.clone()));
@@ -347,18 +351,18 @@ impl Turn<'_> {
         self.chat.sessions.read(self.node, self.id, why, query);
     }
 
-    /// Takes this many entries out of what the server goes through for all its clients. If too few are left, the asker
-    /// is told so.
+    /// Charges this many entries to the server-wide list limit. If that is exhausted, refuses the
+    /// request and returns false.
     pub(crate) fn pay_list(&mut self, entries: usize) -> bool {
         self.chat.pay_list(self.node, self.now, self.id, self.request, entries)
     }
 
-    /// Answers; after all that this session caused before.
+    /// Sends a response, after this session's earlier effects.
     pub(crate) fn answer(&mut self, item: Item) {
         self.chat.answer(self.node, self.id, item);
     }
 
-    /// Answers with a list, in as many items as it needs.
+    /// Responds with a list, split into as many items as needed.
     pub(crate) fn answer_list<T: Piece>(
         &mut self,
         list: Vec<T>,
@@ -369,21 +373,21 @@ impl Turn<'_> {
         }
     }
 
-    /// It is done.
+    /// Responds with `Done`.
     pub(crate) fn done(&mut self) {
         self.answer(Item::Done(Plain { request: self.request }));
     }
 
-    /// Answers with the name of who asks, as it is when the answer goes.
+    /// Responds with the requester's nickname as of the time that the response is sent.
     pub(crate) fn answer_with_name(&mut self) {
         self.chat.answer_later(self.node, self.id, Answer::Named(self.request));
     }
 
-    /// Whether there is room for what a feature would keep about something in a room. It keeps `most` such things: none
-    /// of them ever goes, but each can be changed again.
+    /// Checks that a feature can store this subkey in a room, given a limit of `most`. Registers
+    /// are never removed, but existing ones can always be changed.
     ///
     /// # Errors
-    /// `full`, which says that there is no room.
+    /// `full`, if the limit is reached.
     pub(crate) fn must_fit(
         &self,
         feature: u16,

@@ -1,10 +1,10 @@
-//! A client asks that everything on the disk be read again and checked.
+//! Verifies the whole disk at a client's request.
 //!
-//! One such task at a time, one piece of it outstanding: it goes on beside everything else. Damage is told to the
-//! client that asked, and to the driver, which cuts it out.
+//! One verification runs at a time, with one read outstanding, alongside normal work. Damage is
+//! reported to the client and to the driver, which removes it.
 //!
-//! If a room does not match its sum, it is counted again in case lines came or went where it had been read already:
-//! these are in one of the two and not in the other.
+//! A room that does not match its summary is counted again if entries were added or removed in the
+//! part already read, because those are in only one of the two totals.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,38 +23,38 @@ use crate::types::time::{Key, Now, Time};
 use crate::types::vector::Vector;
 use crate::wire::session::{Item, Verified};
 
-/// How often the client that asked is told how far it is.
+/// The interval between progress reports to the client.
 const PROGRESS: Duration = Duration::from_secs(1);
 
-/// How often a room is counted if it changes while it is counted. After that its sum is reported as unproved. That
-/// every line has its event was checked all the same.
+/// How many times a changing room is counted before its summary is reported as unverified. That
+/// every entry has its event is checked regardless.
 const COUNTS_MAX: u8 = 8;
 
-/// A timeline is being counted.
+/// The progress of counting one timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Counting {
     room: RoomId,
-    /// Whether it changed where it was read already.
+    /// Whether the part already read has changed.
     changed: bool,
-    /// The least place where it changed since the last piece was read.
+    /// The lowest key that changed since the last chunk was read.
     least: Option<Key>,
-    /// How often it was counted before.
+    /// The number of earlier attempts.
     before: u8,
 }
 
 impl Counting {
-    /// Lines came or went at that place.
+    /// Records that entries were added or removed at this key.
     fn change(&mut self, key: Key) {
         self.least = Some(self.least.map_or(key, |least| least.min(key)));
     }
 
-    /// A piece was read, up to that line. What changed while it was read may be in it or not.
+    /// Records a chunk read up to this key. Concurrent changes may or may not be in it.
     fn read(&mut self, after: Key) {
         self.changed |= self.least.take().is_some_and(|least| least <= after);
     }
 }
 
-/// Everything is being read again.
+/// A verification in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Verifying {
     session: SessionId,
@@ -68,7 +68,7 @@ pub(super) struct Verifying {
 }
 
 impl Verifying {
-    /// Notes what a batch changed where it is being counted.
+    /// Records a batch's changes to the room being counted.
     fn written(&mut self, batch: &Batch, committed: &Committed) {
         let Some(counting) = &mut self.counting else { return };
         let swept = batch.sweep.is_some();
@@ -85,7 +85,7 @@ impl Verifying {
         }
     }
 
-    /// Takes a piece in: where to go on, and what is wrong for certain.
+    /// Processes a chunk. Returns where to continue, and any confirmed damage.
     fn take(&mut self, piece: Piece) -> (Option<At>, Result<Option<String>, Miscount>) {
         if let Some(At::Room(at)) = &piece.next
             && let Some(counting) = self.counting.as_mut().filter(|c| c.room == at.room)
@@ -123,14 +123,14 @@ impl Verifying {
 }
 
 impl Reads {
-    /// Whether everything is being read for that session.
+    /// Whether this session has a verification in progress.
     pub(super) fn is_verifying(&self, id: SessionId) -> bool {
         self.verifying.as_ref().is_some_and(|verifying| verifying.session == id)
     }
 }
 
 impl Sessions {
-    /// A batch is on the disk.
+    /// Handles a batch that has reached the disk.
     pub(crate) fn verify_written(&mut self, batch: &Batch, committed: &Committed) {
         if let Some(task) = &mut self.reads.verifying {
             task.written(batch, committed);
@@ -174,7 +174,7 @@ impl Chat {
         node.say(Output::Read(task.token, Query::Scrub { at, within, rooms }));
     }
 
-    /// Whether a read was a piece of this.
+    /// Handles a read result, and returns whether it belonged to the verification.
     pub(super) fn verify_read(
         &mut self,
         node: &mut Node,
@@ -190,7 +190,7 @@ impl Chat {
         let gone = !self.sessions.all.contains_key(&session);
         let piece = match rows {
             Rows::Scrubbed(piece) => piece.clone(),
-            // If this is damage, the driver knows it. It may also be a full disk.
+            // If this is damage, the driver already knows. It may also be a full disk.
             Rows::Failed(why) => Piece { damage: Some(why.clone()), ..Piece::default() },
             _ => Piece {
                 damage: Some("unexpected response from storage".into()),
@@ -230,8 +230,8 @@ impl Chat {
         true
     }
 
-    /// What anybody may hear about damage: nothing that names a room which is not public. Its id follows from its name,
-    /// so people who guess the name know the id.
+    /// Removes references to non-public rooms from a damage report. A room's ID derives from its
+    /// name, so anyone who guesses the name would recognise it.
     fn damage_to_tell(&self, why: &str) -> String {
         let mut words = why.split(' ').filter_map(|word| word.parse::<RoomId>().ok());
         let is_public =

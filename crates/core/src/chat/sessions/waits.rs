@@ -1,7 +1,7 @@
-//! Who waits for a message to be safe.
+//! Tracks the sessions that wait for a message's acknowledgement.
 //!
-//! One wait for each session and message: a repeat takes the place of the request before it, so
-//! that what waits is bounded by messages and not by how often they are asked about.
+//! There is one wait per session and message. A retry replaces the earlier request, so the number
+//! of waits is bounded by messages, not by retries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,10 +9,10 @@ use crate::types::id::{EventId, Log, Mid, RequestId, RoomId, SessionId};
 use crate::types::time::{Key, Time};
 use crate::wire::session::Level;
 
-/// The most waits for more than the local disk. When full, sends are refused as busy.
+/// The maximum number of waits for replication. At the limit, sends are refused as busy.
 const WAITING_MAX: usize = 1 << 18;
 
-/// A session that waits for a message.
+/// A session that waits for a message's acknowledgement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Waiter {
     pub(super) session: SessionId,
@@ -22,13 +22,13 @@ pub(super) struct Waiter {
     pub(super) key: Key,
     /// The level to answer at; `None` once answered as stored.
     pub(super) answer_at: Option<Level>,
-    /// Whether its time to wait for more than the local disk is over…
+    /// Whether its wait for replication has timed out.
     pub(super) late: bool,
-    /// … which it is at this time.
+    /// When the wait for replication times out.
     pub(super) deadline: Time,
 }
 
-/// All waits.
+/// All pending acknowledgements.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Waits {
     logs: BTreeMap<Log, LogWaits>,
@@ -42,7 +42,7 @@ pub(super) struct Waits {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct LogWaits {
     waiting: BTreeMap<u64, BTreeMap<SessionId, Waiter>>,
-    /// Up to here, those who wait for the local disk alone were answered.
+    /// The sequence number up to which waits for the local disk alone were answered.
     stored: u64,
 }
 
@@ -104,7 +104,7 @@ impl Waits {
         ended
     }
 
-    /// Keeps the books of a wait that is taken out.
+    /// Updates the indexes for a removed wait.
     fn ended(&mut self, event: EventId, waiter: &Waiter) {
         self.count -= 1;
         self.deadlines.remove(&(waiter.deadline, event, waiter.session));
@@ -116,7 +116,8 @@ impl Waits {
         }
     }
 
-    /// Events waited for that the local disk got since the last call, if it has `durable` of them.
+    /// The awaited events that reached the local disk since the last call, given that it holds the
+    /// log up to `durable`.
     pub(super) fn stored(&mut self, log: Log, durable: u64) -> Vec<u64> {
         let Some(waits) = self.logs.get_mut(&log) else { return Vec::new() };
         let from = std::mem::replace(&mut waits.stored, durable).saturating_add(1);
@@ -124,7 +125,7 @@ impl Waits {
         fresh.take_while(|seq| *seq <= durable).collect()
     }
 
-    /// Those to whom it can be said now that an event is on the local disk and no more.
+    /// The waiters that can now be told that an event is stored locally only.
     pub(super) fn content_with_stored(&mut self, event: EventId) -> Vec<Waiter> {
         let waits = self.logs.get_mut(&event.log);
         let waiters = waits.and_then(|waits| waits.waiting.get_mut(&event.seq));
@@ -140,7 +141,7 @@ impl Waits {
         answers
     }
 
-    /// Messages whose time to answer is over: their senders have to do with less.
+    /// Marks timed-out waits, which get a weaker acknowledgement, and returns their events.
     pub(super) fn expire(&mut self, now: Time) -> BTreeSet<EventId> {
         let mut over = BTreeSet::new();
         while let Some((at, event, session)) = self.deadlines.first().copied() {
@@ -214,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn waits_end_with_a_majority_and_are_counted_till_then() {
+    fn waits_end_when_replicated() {
         let mut waits = Waits::default();
         for (session, seq) in [(1, 1), (2, 1), (1, 3)] {
             waits.wait(event(seq), waiter(session, seq, Level::Replicated, 10 * seq));
@@ -234,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn the_local_disk_is_enough_for_who_asked_no_more_or_waited_too_long() {
+    fn local_disk_answers_stored_level_and_timed_out_waits() {
         let mut waits = Waits::default();
         waits.wait(event(1), waiter(1, 1, Level::Stored, 10));
         waits.wait(event(1), waiter(2, 1, Level::Replicated, 20));
@@ -253,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_that_is_gone_waits_for_nothing() {
+    fn ended_session_has_no_waits() {
         let mut waits = Waits::default();
         waits.wait(event(1), waiter(1, 1, Level::Stored, 10));
         waits.wait(event(1), waiter(2, 1, Level::Stored, 10));
@@ -267,7 +268,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "waits are counted")]
-    fn a_wait_that_is_not_counted_breaks_a_rule() {
+    fn uncounted_wait_violates_invariant() {
         let mut waits = Waits::default();
         waits.wait(event(1), waiter(1, 1, Level::Stored, 10));
         waits.count = 0;
@@ -275,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn so_much_may_wait_and_no_more() {
+    fn waits_are_bounded() {
         let waits = |count| Waits { count, ..Waits::default() };
         assert!(!waits(WAITING_MAX - 1).is_full());
         assert!(waits(WAITING_MAX).is_full());

@@ -1,4 +1,4 @@
-//! What a client is told when it is in, and which of its rooms are open here.
+//! The welcome that completes an attach, and reopening the client's rooms.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ impl Chat {
             self.enter_room(id, room.id, view);
         }
         let nick = self.nick_of(account);
-        // If a log exists twice, what is here under these names may be of the other one.
+        // If a log is forked, the local events under these IDs may belong to the other branch.
         let doubted = |log| u64::from(node.broadcast.is_forked(log));
         let lacks = |log, upto: u64| upto.saturating_sub(durable.upto(log)).max(doubted(log));
         let stale: Vec<(Origin, u64)> = need
@@ -69,12 +69,12 @@ impl Chat {
             session.nick = nick;
             session.past.lacked = lacked;
             session.past.welcomed_ms = clock_ms;
-            // The token's vector is told with the first lines.
+            // The token's vector is sent with the first entries.
             session.past.told = Arc::default();
         }
         self.deliver_answer(node, vec![id], Item::Welcome(welcome));
         if name == Name::Old {
-            // Otherwise it would say the old one at the next server, too.
+            // Otherwise the client would send the old name to the next server too.
             let named = self.named(SESSION, account);
             self.deliver_answer(node, vec![id], named);
         }
@@ -86,7 +86,8 @@ impl Chat {
         self.read_missed(node, now, id, account, &attach, place);
     }
 
-    /// Of the rooms that a client says it has open, those that are open here, and why the others are not.
+    /// Splits the rooms that a client claims to have open into those reopened here and those
+    /// closed, with reasons.
     fn open_again(
         &mut self,
         node: &Node,
@@ -110,12 +111,12 @@ impl Chat {
                 continue; // another spelling of a room that is named already
             }
             let why = match self.rooms.membership(room, account) {
-                // He left, and his server died before it told him. A stamp that nobody follows says
-                // nothing of when.
+                // The user left, and their server died before telling them. A timestamp that the
+                // clock has not reached says nothing about when.
                 Some((key, Membership::Left)) if *since < key.hlc && key.hlc <= last => {
                     Some(ClosedWhy::Left)
                 }
-                // Whoever was put out joins again first: no time that a client tells changes that.
+                // A removed user must rejoin first, whatever time the client claims.
                 _ => self.shut_out(now_ms, (account, room), name),
             };
             if let Some(why) = why {
@@ -127,7 +128,7 @@ impl Chat {
         (rooms, closed)
     }
 
-    /// Opens a room in a session, where its account is seen from then on.
+    /// Opens a room in a session, and makes its account present there.
     pub(super) fn enter_room(&mut self, id: SessionId, room: RoomId, view: View) {
         let Some(account) = self.sessions.all.get(&id).map(|session| session.account) else {
             return;

@@ -1,5 +1,5 @@
-//! Writing what clients change: above what stands there, or it would not count, and a change of a feature only once all
-//! servers know that.
+//! Writes clients' changes. Each is ordered after the register's current value so that it takes
+//! effect, and a feature's changes are written only once all servers support it.
 
 use serde::Serialize;
 
@@ -14,7 +14,7 @@ use crate::types::time::{Hlc, Key, Now};
 use crate::wire::session::Why;
 
 impl Chat {
-    /// Whether writes are taken at all.
+    /// Checks that this server accepts writes.
     pub(super) fn check_writable(node: &Node, request: RequestId) -> Result<(), No> {
         node.writable().map_err(|why| match why {
             Unwritable::Clock => {
@@ -30,8 +30,8 @@ impl Chat {
         })
     }
 
-    /// Writes a register for whoever asks, under his name for the change if he has one. What he is told next waits
-    /// until it is on the disk.
+    /// Writes a register for a session, with the client's change ID if there is one. Its next
+    /// responses wait until the write is on disk.
     pub(super) fn write(
         &mut self,
         node: &mut Node,
@@ -57,9 +57,9 @@ impl Chat {
         Ok(())
     }
 
-    /// Writes what a feature keeps about something in a room: as that account's change, under the client's name for it
-    /// if there is one, and above what has been seen. All that clients change by features is written here, and nothing
-    /// before all servers know the feature.
+    /// Writes a feature's register as this account, with the client's change ID if there is one,
+    /// ordered after what was seen. All feature changes go through here, and none before all
+    /// servers support the feature.
     pub(super) fn write_change(
         &mut self,
         node: &mut Node,
@@ -82,8 +82,8 @@ impl Chat {
         Ok(key)
     }
 
-    /// Above what a write of that register must be stamped to count: what the writer has seen and
-    /// what is there, which this server's clock need not have followed.
+    /// The timestamp that a write to this register must exceed: both what the writer has seen and
+    /// the current value, which this server's clock may not have reached.
     pub(super) fn stamp_floor(
         &self,
         node: &Node,
@@ -96,7 +96,8 @@ impl Chat {
             let why = "the current value was written by a clock that is far ahead; try again later";
             return Err((Why::ClockSkew, why.into()));
         }
-        // A stamp out of reach is not followed, and must not hide the one that is in reach.
+        // The clock does not follow a timestamp too far ahead, which must not mask the one within
+        // reach.
         let seen = if node.clock.reaches(now, seen) { seen } else { Hlc::default() };
         Ok(seen.max(winner.hlc))
     }

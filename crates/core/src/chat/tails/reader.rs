@@ -1,4 +1,4 @@
-//! Somebody to whom lines are new or not: who he is, and what of his settings matters for that.
+//! A user, and the settings that affect their unread counts.
 
 use std::collections::BTreeSet;
 
@@ -6,18 +6,18 @@ use crate::chat::features::settings::{Setting, Settings};
 use crate::types::id::{AccountId, RoomId};
 use crate::types::text::Words;
 
-/// See the module.
+/// An account with its ignored users, muted rooms and highlight words.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Reader {
     pub(crate) account: AccountId,
     ignored: BTreeSet<AccountId>,
     muted: BTreeSet<RoomId>,
-    /// By their numbers.
+    /// The numbers of its highlight words.
     words: BTreeSet<usize>,
 }
 
 impl Reader {
-    /// An account with its settings. Its words are among those that are looked for.
+    /// Builds a reader from an account's settings. Its highlight words are among `words`.
     pub(super) fn of(account: AccountId, settings: &Settings, words: &Words) -> Self {
         let mut reader = Self { account, ..Self::default() };
         for setting in &settings.settings {
@@ -34,22 +34,23 @@ impl Reader {
         reader
     }
 
-    /// Whether what somebody says is new to him: neither is what he says himself, nor what he does not want to hear.
+    /// Whether an account's messages count as unread. The user's own and those of ignored users do
+    /// not.
     pub(super) fn hears(&self, account: AccountId) -> bool {
         account != self.account && !self.ignored.contains(&account)
     }
 
-    /// Whether there is anybody of whom he wants to hear nothing.
+    /// Whether the user ignores anyone.
     pub(crate) fn ignores_somebody(&self) -> bool {
         !self.ignored.is_empty()
     }
 
-    /// Whether a line with these words calls him in that room.
+    /// Whether a message with these words notifies the user in this room.
     pub(super) fn is_called_by(&self, words: &[usize], room: RoomId) -> bool {
         words.iter().any(|word| self.words.contains(word)) && !self.muted.contains(&room)
     }
 
-    /// The word of his that came last; 0: he has none.
+    /// The highest number among the user's highlight words, or 0 if there are none.
     pub(super) fn last_word(&self) -> usize {
         self.words.last().copied().unwrap_or(0)
     }

@@ -1,4 +1,4 @@
-//! The last lines of one room, and how many of them are new to somebody.
+//! One room's recent messages, and how many of them are unread for a user.
 
 use std::collections::VecDeque;
 
@@ -12,61 +12,61 @@ use crate::types::time::{Hlc, Key};
 use crate::types::vector::Vector;
 use crate::wire::session::Line;
 
-/// The most lines held of a room: as many as are counted.
+/// The maximum number of messages cached per room, which equals the highest unread count.
 pub(super) const LINES_MAX: usize = COUNTED_MAX as usize;
-/// The most keys held of a line besides its own.
+/// The maximum number of aliases cached per message.
 const ALIASES_MAX: usize = 4;
 
-/// What happens to the last lines of a room.
+/// A change to a room's recent history.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) enum News {
-    /// A line came, or moved from there.
+    /// A message arrived, or moved from this key.
     Said(Option<Key>, Said, Newest),
-    /// The line at the first key has the other one, too.
+    /// The message with the first key also has the second.
     Alias(Key, Key),
 }
 
-/// The last lines of a room.
+/// A room's most recent messages.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Tail {
-    /// By key, up to [`LINES_MAX`], or up to `most` if that is more.
+    /// Sorted by key. At most [`LINES_MAX`], or `most` if that is larger.
     pub(super) lines: VecDeque<Said>,
-    /// What the last of them says.
+    /// The preview of the last message.
     pub(super) newest: Option<Newest>,
     /// Whether the room has older ones.
     pub(super) has_older: bool,
-    /// The last word that was looked for in all of them.
+    /// The number of the last highlight word that was searched for in all of them.
     pub(super) words: usize,
-    /// The most lines to hold, if that is more than for other rooms.
+    /// The capacity, if it is larger than for other rooms.
     pub(super) most: usize,
     pub(super) needed: u64,
 }
 
-/// A line, without what it says.
+/// A message without its text.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Said {
     pub(super) key: Key,
     by: AccountId,
     pub(super) mid: Mid,
     mentions: Vec<AccountId>,
-    /// The numbers of the words in it by which somebody wants to be called.
+    /// The numbers of the highlight words that it contains.
     words: Vec<usize>,
     /// Other keys under which it may have been seen.
     aliases: Vec<Key>,
 }
 
-/// What is new to somebody.
+/// A user's unread counts in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(crate) struct Unread {
-    /// How many lines, up to [`COUNTED_MAX`].
+    /// The number of unread messages, up to [`COUNTED_MAX`].
     pub(crate) lines: u8,
-    /// Of those, how many call him: by his name, or by a word of his.
+    /// How many of them mention the user or contain one of their highlight words.
     pub(crate) mentions: u8,
     /// The first of them.
     pub(crate) first: Option<Key>,
-    /// Whether more may be new above the lines that are held.
+    /// Whether there may be more unread messages before the cached ones.
     pub(crate) has_more: bool,
-    /// Whether such lines would change the count.
+    /// Whether such messages would change the count.
     pub(crate) is_cut_short: bool,
 }
 
@@ -82,7 +82,7 @@ impl Said {
     }
 }
 
-/// What counts of a line, and what it says; `None` if it is no message.
+/// A message's summary and preview, or `None` if the entry is not a message.
 pub(super) fn read(line: &Line, words: &Words) -> Option<(Said, Newest)> {
     let event = &line.event;
     let (nick, mut text) = match event.body()? {
@@ -101,7 +101,7 @@ pub(super) fn read(line: &Line, words: &Words) -> Option<(Said, Newest)> {
 }
 
 impl Tail {
-    /// As the disk tells them, oldest first.
+    /// Builds it from entries read from disk, oldest first.
     pub(super) fn of(lines: &[Line], has_older: bool, words: &Words) -> Self {
         let mut tail = Self { has_older, ..Self::default() };
         for (said, newest) in lines.iter().filter_map(|line| read(line, words)) {
@@ -111,12 +111,12 @@ impl Tail {
         tail
     }
 
-    /// What the last line says.
+    /// The preview of the last message.
     pub(crate) const fn newest(&self) -> Option<&Newest> {
         self.newest.as_ref()
     }
 
-    /// What is new in that room to somebody who came after that key and has seen so much.
+    /// The unread counts for a user who has read up to `since` and everything in `seen`.
     pub(crate) fn unread(
         &self,
         reader: &Reader,
@@ -139,7 +139,7 @@ impl Tail {
         unread
     }
 
-    /// Whether somebody who has other settings now may have more that is new in that room, or less.
+    /// Whether a change of settings may change the user's counts in this room.
     pub(crate) fn differs(&self, room: RoomId, before: &Reader, now: &Reader) -> bool {
         let is_called = |reader: &Reader, said: &Said| reader.is_called_by(&said.words, room);
         self.lines.iter().any(|said| {
@@ -148,14 +148,14 @@ impl Tail {
         })
     }
 
-    /// Whether some word of his was not looked for in these lines.
+    /// Whether one of the user's highlight words was not searched for in these messages.
     pub(crate) fn lacks_words_of(&self, reader: &Reader) -> bool {
         self.words < reader.last_word()
     }
 
-    /// What somebody has read who has read everything up to that line. A line that comes later is not part of it,
-    /// wherever it stands, unless it stands above all lines that are held, where nothing is counted, or above lines
-    /// from long ago.
+    /// The read state of a user who has read everything up to this key. A message that arrives
+    /// later is unread wherever it sorts, unless it precedes all cached messages, where nothing is
+    /// counted, or precedes very old ones.
     pub(crate) fn upto(&self, last: Key, long_ago: Hlc) -> Seen {
         let mut read = Seen::default();
         let lines = self.lines.iter().map(|said| said.key).take_while(|line| *line <= last);
@@ -172,7 +172,8 @@ impl Tail {
         self.lines.binary_search_by_key(&key, |said| said.key)
     }
 
-    /// Takes in what happened, once or again; false if these are not the last lines any more.
+    /// Applies a change idempotently. Returns false if the cache no longer holds the latest
+    /// messages.
     pub(super) fn take_in(&mut self, news: News) -> bool {
         match news {
             News::Said(from, said, newest) => self.say(from, said, newest),
@@ -196,7 +197,7 @@ impl Tail {
         }
         match self.place(said.key) {
             Ok(_) => {}
-            // Others may stand between it and these.
+            // Uncached messages may lie between it and these.
             Err(0) if self.has_older && !self.lines.is_empty() => return !was_here,
             Err(at) => {
                 if at == self.lines.len() {
@@ -209,7 +210,7 @@ impl Tail {
                 }
             }
         }
-        // What the line before it says is not held.
+        // The preview of the previous message is not cached.
         self.newest.as_ref().map(|newest| newest.key) == self.lines.back().map(|said| said.key)
     }
 }

@@ -1,4 +1,4 @@
-//! The last lines of rooms, by what is left of them.
+//! Tests of the recent-history cache.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ const ROOM: RoomId = RoomId::new(1);
 const ANN: AccountId = AccountId::new(1);
 const BOB: AccountId = AccountId::new(2);
 
-/// What ann said at that millisecond, as that server took it.
+/// Ann's message at this millisecond, as accepted by this server.
 fn entry(server: u128, at: u64) -> Entry {
     let body = Body::Msg(Msg { nick: "ann".into(), text: at.to_string() });
     let event = Event {
@@ -33,14 +33,14 @@ fn key(server: u128, at: u64) -> Key {
     Key { hlc: Hlc::at_ms(at), origin: Origin::new(server), seq: at }
 }
 
-/// These lines, as the disk tells them.
+/// These messages as loaded from disk.
 fn tail(said: impl IntoIterator<Item = u64>, has_older: bool) -> Tail {
     let line = |at| Line { origin: Origin::new(1), event: entry(1, at).event };
     let page: Vec<Line> = said.into_iter().map(line).collect();
     Tail::of(&page, has_older, &Words::default())
 }
 
-/// The room is asked of the disk.
+/// Starts loading the room.
 fn ask(tails: &mut Tails) {
     assert!(!tails.want(ROOM, 1));
     let room = tails.dequeue().unwrap();
@@ -49,7 +49,7 @@ fn ask(tails: &mut Tails) {
     tails.reading.insert(room, reading);
 }
 
-/// With these lines of the room, and older ones or not.
+/// A cache with these messages of the room, with or without older ones.
 fn held(said: impl IntoIterator<Item = u64>, has_older: bool) -> Tails {
     let mut tails = Tails::default();
     ask(&mut tails);
@@ -57,13 +57,13 @@ fn held(said: impl IntoIterator<Item = u64>, has_older: bool) -> Tails {
     tails
 }
 
-/// What is new to somebody who has read so much.
+/// The unread counts for a user with this read position.
 fn unread(tails: &Tails, account: AccountId, since: Key, seen: &Vector) -> Unread {
     let reader = tails.reader(account, &Settings::default());
     tails.get(ROOM).unwrap().unread(&reader, ROOM, since, seen)
 }
 
-/// When the lines held were said, and what the last of them says.
+/// The times of the cached messages, and the text of the last.
 fn lines(tails: &Tails) -> Option<(Vec<u64>, &str)> {
     tails.assert_invariants();
     let tail = tails.get(ROOM)?;
@@ -72,7 +72,7 @@ fn lines(tails: &Tails) -> Option<(Vec<u64>, &str)> {
 }
 
 #[test]
-fn what_comes_while_a_room_is_read_is_taken_in_after_it() {
+fn changes_during_load_are_applied_after_it() {
     let mut tails = Tails::default();
     ask(&mut tails);
     tails.take_in(&entry(1, 5), Outcome::New);
@@ -85,7 +85,7 @@ fn what_comes_while_a_room_is_read_is_taken_in_after_it() {
 }
 
 #[test]
-fn a_room_that_is_to_be_read_is_though_nothing_is_left_in_it_by_then() {
+fn queued_room_is_loaded_even_if_now_empty() {
     let mut tails = Tails::default();
     assert!(!tails.want(ROOM, 1));
     assert!(!tails.want(ROOM, 0), "others wait for it");
@@ -93,7 +93,7 @@ fn a_room_that_is_to_be_read_is_though_nothing_is_left_in_it_by_then() {
 }
 
 #[test]
-fn a_room_in_which_too_much_happens_while_it_is_read_is_read_again() {
+fn too_many_changes_during_load_force_reload() {
     let mut tails = Tails::default();
     ask(&mut tails);
     (0..=NEWS_MAX as u64).for_each(|at| tails.take_in(&entry(1, 10 + at), Outcome::New));
@@ -103,7 +103,7 @@ fn a_room_in_which_too_much_happens_while_it_is_read_is_read_again() {
 }
 
 #[test]
-fn the_last_hundred_lines_are_held_and_what_is_older_is_not_among_them() {
+fn cache_holds_last_hundred_messages() {
     let mut tails = held(1..=99, false);
     tails.take_in(&entry(1, 100), Outcome::New);
     assert_eq!(lines(&tails), Some(((1..=100).collect(), "100")));
@@ -116,14 +116,14 @@ fn the_last_hundred_lines_are_held_and_what_is_older_is_not_among_them() {
 }
 
 #[test]
-fn a_line_that_moves_stays_read_and_its_place_is_the_new_one() {
+fn moved_message_stays_read_at_new_position() {
     let mut tails = held([2, 4, 6], false);
     tails.take_in(&entry(2, 3), Outcome::Moved { from: key(1, 4) });
     assert_eq!(lines(&tails), Some((vec![2, 3, 6], "6")));
     let seen = [(Log::of(Origin::new(1)), 4)].into_iter().collect();
     let unread = unread(&tails, BOB, Key::MIN, &seen);
     assert_eq!((unread.lines, unread.first), (1, Some(key(1, 6))));
-    // What the line before the last says is not held.
+    // The preview of the second-to-last message is not cached.
     tails.take_in(&entry(2, 5), Outcome::Moved { from: key(1, 6) });
     assert_eq!(lines(&tails), Some((vec![2, 3, 5], "5")));
     tails.take_in(&entry(3, 1), Outcome::Moved { from: key(2, 5) });
@@ -131,14 +131,14 @@ fn a_line_that_moves_stays_read_and_its_place_is_the_new_one() {
 }
 
 #[test]
-fn a_line_that_goes_to_those_not_held_leaves_a_hole() {
+fn message_moving_out_of_cache_evicts_room() {
     let mut tails = held([4, 6], true);
     tails.take_in(&entry(2, 3), Outcome::Moved { from: key(1, 4) });
     assert_eq!(lines(&tails), None);
 }
 
 #[test]
-fn who_has_seen_a_line_under_another_key_has_read_it() {
+fn message_seen_under_alias_is_read() {
     let mut tails = held([2], false);
     tails.take_in(&entry(2, 9), Outcome::Alias { of: key(1, 2) });
     let seen = [(Log::of(Origin::new(2)), 9)].into_iter().collect();
@@ -146,7 +146,7 @@ fn who_has_seen_a_line_under_another_key_has_read_it() {
 }
 
 #[test]
-fn what_is_read_up_to_a_line_says_nothing_of_one_that_comes_later() {
+fn read_position_does_not_cover_later_arrivals() {
     let mut tails = held([2, 4, 6], false);
     let read = tails.get(ROOM).unwrap().upto(key(1, 5), Hlc::default());
     assert_eq!((read.since(), read.read().upto(Log::of(Origin::new(1)))), (Key::MIN, 4));
@@ -157,7 +157,7 @@ fn what_is_read_up_to_a_line_says_nothing_of_one_that_comes_later() {
 }
 
 #[test]
-fn all_counts_as_read_up_to_a_line_that_was_if_it_is_old_or_others_stand_above() {
+fn read_bound_advances_for_old_or_oldest_cached_message() {
     let since = |has_older, last, long_ago| {
         let tails = held([2, 4, 6], has_older);
         tails.get(ROOM).unwrap().upto(key(1, last), Hlc::at_ms(long_ago)).since()
@@ -168,7 +168,7 @@ fn all_counts_as_read_up_to_a_line_that_was_if_it_is_old_or_others_stand_above()
 }
 
 #[test]
-fn what_is_said_by_whoever_is_ignored_is_not_new() {
+fn ignored_users_messages_are_not_unread() {
     let tails = held([2, 4], true);
     let tail = tails.get(ROOM).unwrap();
     let reader = |settings| tails.reader(BOB, &Settings { settings });
@@ -179,7 +179,7 @@ fn what_is_said_by_whoever_is_ignored_is_not_new() {
     assert_eq!([&fewer, &other].map(|now| tail.differs(ROOM, &all, now)), [true, false]);
 }
 
-/// What somebody is called by, as a disk keeps it.
+/// A highlight word setting, with its stored form.
 fn word(word: &str) -> (Setting, Vec<u8>) {
     let setting = Setting::Word(word.into());
     let kept = postcard::to_allocvec(&(&setting, Switch::On)).unwrap();
@@ -187,7 +187,7 @@ fn word(word: &str) -> (Setting, Vec<u8>) {
 }
 
 #[test]
-fn a_word_calls_but_not_where_it_is_muted_nor_in_lines_from_before_it_was_known() {
+fn highlight_skips_muted_rooms_and_messages_cached_earlier() {
     let mut tails = held([2], false);
     let (four, kept) = word("4");
     tails.learn(&kept);
@@ -202,7 +202,7 @@ fn a_word_calls_but_not_where_it_is_muted_nor_in_lines_from_before_it_was_known(
 }
 
 #[test]
-fn more_may_be_new_than_is_held_unless_one_of_those_lines_is_read() {
+fn more_may_be_unread_unless_a_cached_message_is_read() {
     let has_more = |has_older, since, read| {
         let seen = [(Log::of(Origin::new(1)), read)].into_iter().collect();
         unread(&held([2, 4, 6], has_older), BOB, since, &seen).has_more
@@ -214,7 +214,7 @@ fn more_may_be_new_than_is_held_unless_one_of_those_lines_is_read() {
 }
 
 #[test]
-fn a_room_whose_lines_are_below_its_floor_is_read_again() {
+fn cutoff_over_cached_messages_evicts_room() {
     let mut tails = held([2, 4], false);
     tails.cut(ROOM, 1);
     assert!(lines(&tails).is_some());
@@ -226,7 +226,7 @@ fn a_room_whose_lines_are_below_its_floor_is_read_again() {
 }
 
 #[test]
-fn rooms_held_are_bounded_and_the_one_needed_longest_ago_goes() {
+fn cache_is_bounded_and_evicts_least_recently_used() {
     let mut tails = Tails::default();
     let room = |n: usize| RoomId::new(n as u128);
     (0..ROOMS_MAX).for_each(|n| assert!(tails.want(room(n), 0)));
@@ -238,7 +238,7 @@ fn rooms_held_are_bounded_and_the_one_needed_longest_ago_goes() {
 }
 
 #[test]
-fn a_beginning_ends_with_a_whole_character() {
+fn preview_ends_at_character_boundary() {
     let text = format!("x{}", "ä".repeat(PREVIEW_BYTES_MAX));
     let body = Body::Msg(Msg { nick: "ann".into(), text });
     let event = Event { body: body.encode(), ..(*entry(1, 1).event).clone() };
@@ -248,7 +248,7 @@ fn a_beginning_ends_with_a_whole_character() {
 }
 
 #[test]
-fn a_line_that_comes_is_the_first_where_nothing_is_older_or_all_others_wait() {
+fn oldest_arrival_is_inserted_if_nothing_older_or_cache_empty() {
     let rooms = [(vec![4, 6], false, vec![3, 4, 6]), (Vec::new(), true, vec![3])];
     for (said, has_older, expected) in rooms {
         let mut tails = held(said, has_older);
@@ -258,7 +258,7 @@ fn a_line_that_comes_is_the_first_where_nothing_is_older_or_all_others_wait() {
 }
 
 #[test]
-fn a_line_is_known_under_four_other_keys_and_no_more() {
+fn message_has_at_most_four_aliases() {
     let mut tails = held([2], false);
     for server in 2..=6 {
         tails.take_in(&entry(server, 9), Outcome::Alias { of: key(1, 2) });
@@ -271,7 +271,7 @@ fn a_line_is_known_under_four_other_keys_and_no_more() {
 }
 
 #[test]
-fn a_count_is_cut_short_below_a_hundred_where_older_lines_may_be_new() {
+fn count_below_hundred_is_cut_short_if_older_may_be_unread() {
     let is_cut_short = |lines: u64, has_older, read| {
         let seen = [(Log::of(Origin::new(1)), read)].into_iter().collect();
         unread(&held(2..lines + 2, has_older), BOB, Key::MIN, &seen).is_cut_short
@@ -282,7 +282,7 @@ fn a_count_is_cut_short_below_a_hundred_where_older_lines_may_be_new() {
 }
 
 #[test]
-fn words_are_looked_for_again_after_a_start() {
+fn highlight_words_are_reloaded_after_restart() {
     let (four, value) = word("4");
     let name = RegisterKey::Feature(settings::KEPT, RoomId::own(BOB), 1);
     let kept = Register::Feature { key: key(1, 1), merge: Merge::Last, value, by: BOB };
@@ -292,7 +292,7 @@ fn words_are_looked_for_again_after_a_start() {
 }
 
 #[test]
-fn a_room_without_lines_is_not_read_for_a_new_word() {
+fn empty_room_is_not_reloaded_for_new_word() {
     let mut tails = Tails::default();
     let (four, kept) = word("4");
     tails.learn(&kept);
@@ -302,7 +302,7 @@ fn a_room_without_lines_is_not_read_for_a_new_word() {
 }
 
 #[test]
-fn a_room_of_which_more_is_wanted_is_read_once_more_with_five_hundred_lines() {
+fn deep_room_is_reloaded_with_five_hundred_messages() {
     let mut tails = held([2], true);
     tails.read_deeper(ROOM);
     tails.read_deeper(RoomId::new(2));
@@ -315,7 +315,7 @@ fn a_room_of_which_more_is_wanted_is_read_once_more_with_five_hundred_lines() {
 }
 
 #[test]
-fn rooms_with_more_lines_are_bounded_and_those_not_held_any_more_make_room() {
+fn deep_rooms_are_bounded_and_evicted_ones_free_space() {
     let mut tails = held([2], true);
     let rooms = || (10..).take(DEEP_MAX).map(RoomId::new);
     tails.deep = rooms().collect();
@@ -330,7 +330,7 @@ fn rooms_with_more_lines_are_bounded_and_those_not_held_any_more_make_room() {
 
 #[test]
 #[should_panic(expected = "each room held has its turn to go")]
-fn a_room_that_is_held_for_ever_breaks_a_rule() {
+fn room_missing_from_eviction_order_violates_invariant() {
     let mut tails = held([2], true);
     tails.order.clear();
     tails.assert_invariants();

@@ -1,7 +1,8 @@
-//! What becomes of a message that a server does not take: it is said again later, under another id, or never.
+//! Handles messages that a server rejects: they are retried later, retried under a new id, or
+//! abandoned.
 //!
-//! It decides by what a server may have done with it. If none can have taken it, its id may be made anew. Otherwise the
-//! id is kept for as long as a server may come back with it.
+//! If no server can have accepted a message, its id may be regenerated. Otherwise the id is kept as
+//! long as a server may come back with it.
 
 use std::time::Duration;
 
@@ -10,37 +11,37 @@ use crate::client::io::Ticket;
 use crate::types::id::{Mid, RequestId};
 use crate::types::time::Time;
 
-/// The most messages whose ids are remembered after they were given up.
+/// The maximum number of abandoned messages whose ids are remembered.
 const GIVEN_UP_MAX: usize = 1024;
 
-/// Before a new id is made the server's clock is asked anew; this is the time for its answer.
+/// How long to wait for a fresh reading of the server's clock before regenerating an id.
 const REMAKE_WAIT: Duration = Duration::from_millis(100);
-/// A message whose id is in a server's future is tried again after this…
+/// The retry interval for a message whose id is in a server's future.
 const EARLY_RETRY: Duration = Duration::from_millis(500);
-/// … and given up after this: more than servers that reach each other need to tell.
+/// How long such a message is retried. This is longer than connected servers need to exchange it.
 const EARLY_MAX: Duration = Duration::from_secs(10);
 
 /// An id older than this is not in any server's future.
 const PAST_MS: u64 = 60_000;
 
-/// What was refused for good.
+/// A message that was rejected permanently.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::client) enum Turned {
-    /// A message, and whether an earlier server may have taken it.
+    /// A new message, and whether an earlier server may have accepted it.
     New(Ticket, bool),
-    /// The repetition of one that an earlier server stored: it has happened, and its program was told
-    /// so.
+    /// A resend of a message that an earlier server stored. The application already has its
+    /// acknowledgement.
     Again,
 }
 
 impl Outbox {
-    /// Refused for now; tells whether the request was one of a message.
+    /// Handles a temporary rejection. Returns whether the request was a message.
     pub(in crate::client) fn busy(&mut self, request: RequestId, again: Time) -> bool {
         let Some(mid) = self.asked.remove(&request) else { return false };
         if self.kept.contains_key(&mid) {
             self.unsent.insert(mid);
         }
-        // Those behind it are refused as well: that is one refusal, told many times.
+        // The following messages are rejected too, so shrink the window only once.
         if self.paused_until.is_none() {
             self.window = (self.window / 2).max(1);
         }
@@ -48,17 +49,17 @@ impl Outbox {
         true
     }
 
-    /// No server takes anything for now. When it is tried again the first message goes alone: those behind
-    /// it could be taken, and stand before it.
+    /// Pauses because no server accepts writes. The retry sends the first message alone, since
+    /// later ones could otherwise be accepted ahead of it.
     pub(in crate::client) fn hold(&mut self, request: RequestId, again: Time) {
         self.busy(request, again);
         self.window = 1;
     }
 
-    /// Its id is in the future for this server: an earlier one's clock was ahead. What no server can
-    /// have taken gets a new id; what one may have taken keeps it, and is tried again until the
-    /// servers have told each other or the time has come.
-    /// It is given up, as doubtful as it was, after [`EARLY_MAX`]; then its ticket is returned.
+    /// Handles a message whose id is in this server's future because an earlier server's clock was
+    /// ahead. If no server can have accepted it, it gets a new id. Otherwise it is retried under
+    /// its id until the servers have exchanged it or its time has come. After [`EARLY_MAX`] it is
+    /// abandoned, with its outcome still unknown, and its ticket is returned.
     pub(in crate::client) fn too_early(&mut self, now: Time, request: RequestId) -> Option<Ticket> {
         let mid = self.asked.remove(&request)?;
         let kept = self.kept.get_mut(&mid)?;
@@ -81,21 +82,21 @@ impl Outbox {
         None
     }
 
-    /// Whether some server may have taken what is refused.
+    /// Whether any server may have accepted the rejected message.
     pub(in crate::client) fn may_be_taken(&self, request: RequestId) -> bool {
         let kept = self.asked.get(&request).and_then(|mid| self.kept.get(mid));
         kept.is_some_and(|kept| kept.doubtful || kept.reached.is_some())
     }
 
-    /// Whether a message refused for its id's time is far older than that: no floor of a room that
-    /// went over it comes down again.
+    /// Whether a message that was rejected for its id's timestamp is far in the past. A retention
+    /// cutoff that has passed it never moves back.
     pub(in crate::client) fn is_past(&self, request: RequestId, clock_ms: u64) -> bool {
         let doubtful = |mid: &&Mid| self.kept.get(mid).is_some_and(|kept| kept.doubtful);
         let mid = self.asked.get(&request).filter(doubtful);
         mid.is_some_and(|mid| mid.unix_ms().saturating_add(PAST_MS) < clock_ms)
     }
 
-    /// Refused for good: which one.
+    /// Handles a permanent rejection and returns the affected message.
     pub(in crate::client) fn refused(&mut self, request: RequestId) -> Option<Turned> {
         let mid = self.asked.remove(&request)?;
         let kept = self.take_out(mid)?;
@@ -107,7 +108,7 @@ impl Outbox {
         Some(Turned::New(kept.ticket, kept.doubtful))
     }
 
-    /// A message is not sent any more.
+    /// Abandons a message.
     fn give_up(&mut self, mid: Mid, kept: &Kept) {
         if !kept.doubtful {
             return;
@@ -118,7 +119,7 @@ impl Outbox {
         self.given_up.insert(kept.ticket, mid);
     }
 
-    /// The id of a message that was given up, if a server may have taken it.
+    /// The id of an abandoned message, if a server may have accepted it.
     pub(in crate::client) fn given_up(&self, ticket: Ticket) -> Option<Mid> {
         self.given_up.get(&ticket).copied()
     }

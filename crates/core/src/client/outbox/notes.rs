@@ -1,7 +1,8 @@
-//! What is written down of the outbox, and what waits for that.
+//! Journals the outbox and tracks the messages that wait for a journal write.
 //!
-//! With a journal a message leaves once its words and its id are kept, in batches that the driver numbers back; without
-//! one nothing is noted and nothing waits. Who begins again with the same notes sends the same messages.
+//! With a journal, a message is sent once its text and id are persisted. The driver acknowledges
+//! batches by number. Without a journal nothing is recorded and nothing waits. A client that
+//! restarts from the same records sends the same messages.
 
 use std::collections::BTreeMap;
 
@@ -11,19 +12,19 @@ use crate::client::journal::{Journal, Note};
 use crate::types::id::{AccountId, Mid};
 use crate::types::time::Time;
 
-/// What is to be written down, and what waits for it.
+/// Records to be written, and the messages that wait for them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Notes {
     pub(super) wanted: Wanted,
     pub(super) open: Vec<Note>,
-    /// What waits for the notes that are open.
+    /// The messages that wait for the records in `open`.
     pub(super) waits: Waits,
-    /// What waits for notes handed over, by the number of their batch.
+    /// The messages that wait for batches given to the driver, by batch number.
     pub(super) handed: BTreeMap<u64, Waits>,
     last_batch: u64,
 }
 
-/// Whether anything is written down.
+/// Whether journaling is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub(super) enum Wanted {
     #[default]
@@ -33,9 +34,9 @@ pub(super) enum Wanted {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Waits {
-    /// Messages that may leave then.
+    /// Messages that can be sent after the write.
     pub(super) named: Vec<Mid>,
-    /// Messages that outlive this process then.
+    /// Messages that survive this process after the write.
     pub(super) said: Vec<Ticket>,
 }
 
@@ -48,7 +49,8 @@ impl Notes {
 }
 
 impl Outbox {
-    /// Takes over what an earlier client left, and writes down from now on. The newest id of it.
+    /// Restores the messages of an earlier client and enables journaling. Returns the newest
+    /// restored id.
     pub(in crate::client) fn restore(&mut self, at: Time, journal: &Journal) -> Option<Mid> {
         self.notes.wanted = Wanted::Yes;
         for (nth, message) in journal.messages() {
@@ -73,7 +75,7 @@ impl Outbox {
         self.notes.add(|| Note::Account(account));
     }
 
-    /// The next notes to be kept, and the number of their batch.
+    /// Takes the next batch of records, with its number.
     pub(in crate::client) fn take_notes(&mut self) -> Option<(u64, Vec<Note>)> {
         let notes = &mut self.notes;
         if notes.open.is_empty() {
@@ -84,7 +86,8 @@ impl Outbox {
         Some((notes.last_batch, std::mem::take(&mut notes.open)))
     }
 
-    /// Notes are kept up to this batch: what waited for them may leave. Whose words are safe.
+    /// Releases the messages that waited for batches up to `batch`. Returns the tickets whose text
+    /// is now persisted.
     pub(in crate::client) fn on_kept(&mut self, batch: u64) -> Vec<Ticket> {
         let rest = self.notes.handed.split_off(&batch.saturating_add(1));
         let mut safe = Vec::new();
@@ -95,7 +98,7 @@ impl Outbox {
         safe
     }
 
-    /// Nothing can be kept any more: what waited for that goes without.
+    /// Disables journaling after a failure and releases all waiting messages.
     pub(in crate::client) fn on_unkept(&mut self) {
         let notes = std::mem::take(&mut self.notes);
         for waits in notes.handed.into_values().chain([notes.waits]) {
@@ -107,7 +110,7 @@ impl Outbox {
         self.unsent.extend(named.into_iter().filter(|mid| self.kept.contains_key(mid)));
     }
 
-    /// How many have an id that is not kept yet.
+    /// How many messages have an id that is not persisted yet.
     pub(super) fn being_kept(&self) -> usize {
         let handed = self.notes.handed.values().chain([&self.notes.waits]);
         handed.map(|waits| waits.named.len()).sum()

@@ -1,4 +1,4 @@
-//! What stands in the outbox, by what it hands out next.
+//! Tests of the outbox, observed through what it sends next.
 
 use super::*;
 use crate::client::Journal;
@@ -25,7 +25,7 @@ fn named(n: u64) -> Outbox {
     outbox
 }
 
-/// All of them sent, as requests of their numbers.
+/// Messages 1 to `n`, each sent with its number as the request id.
 fn asked(n: u64) -> Outbox {
     let mut outbox = named(n);
     for n in 1..=n {
@@ -47,7 +47,7 @@ fn sent(request: u64, n: u64, level: Level) -> Sent {
 }
 
 #[test]
-fn a_line_for_a_group_goes_there_also_if_the_program_begins_again() {
+fn group_message_keeps_its_room_across_restart() {
     let (group, to) = (RoomId::new(7), Target::Room("den".into()));
     let (mut outbox, mut next) = (Outbox::new(), Outbox::new());
     outbox.restore(at(0), &Journal::default());
@@ -62,7 +62,7 @@ fn a_line_for_a_group_goes_there_also_if_the_program_begins_again() {
 }
 
 #[test]
-fn drafts_and_messages_are_counted_till_they_are_answered_and_till_they_are_safe() {
+fn counts_unacknowledged_and_unreplicated_messages() {
     let mut outbox = asked(2);
     let to = Target::Room("lobby".into());
     outbox.submit(at(0), Ticket(3), (to, None), "3".into(), Level::Stored).unwrap();
@@ -82,14 +82,14 @@ fn drafts_and_messages_are_counted_till_they_are_answered_and_till_they_are_safe
 }
 
 #[test]
-fn whose_answers_are_owed_at_the_end_is_whose_message_reached_no_level() {
+fn drain_returns_only_unacknowledged_messages() {
     let mut outbox = asked(3);
     outbox.sent(&sent(2, 2, Level::Stored));
     assert_eq!(outbox.drain(), [(Ticket(1), true), (Ticket(3), true)]);
 }
 
 #[test]
-fn an_id_that_no_server_can_have_taken_is_made_anew_in_its_order() {
+fn unaccepted_id_is_regenerated_in_order() {
     let mut outbox = named(3);
     for n in 4..=5 {
         let to = Target::Room("lobby".into());
@@ -115,7 +115,7 @@ fn an_id_that_no_server_can_have_taken_is_made_anew_in_its_order() {
 }
 
 #[test]
-fn an_id_that_a_server_may_have_taken_is_tried_again_for_ten_seconds() {
+fn possibly_accepted_id_is_retried_for_ten_seconds() {
     let mut outbox = asked(1);
     outbox.lost();
     let again = |outbox: &mut Outbox, ms: u64, request: u64| {
@@ -134,7 +134,7 @@ fn an_id_that_a_server_may_have_taken_is_tried_again_for_ten_seconds() {
 }
 
 #[test]
-fn what_a_server_called_stored_is_tried_again_for_ever() {
+fn stored_message_is_retried_forever() {
     let mut outbox = asked(1);
     outbox.sent(&sent(1, 1, Level::Stored));
     outbox.lost();
@@ -147,7 +147,7 @@ fn what_a_server_called_stored_is_tried_again_for_ever() {
 }
 
 #[test]
-fn only_a_doubtful_id_of_over_a_minute_is_past() {
+fn only_possibly_accepted_id_older_than_a_minute_is_past() {
     let mut outbox = asked(1);
     assert!(!outbox.is_past(RequestId(1), u64::MAX), "no server can have taken it");
     outbox.lost();
@@ -158,12 +158,12 @@ fn only_a_doubtful_id_of_over_a_minute_is_past() {
 }
 
 #[test]
-fn a_window_that_was_halved_grows_with_every_answer() {
+fn halved_window_grows_with_every_response() {
     let mut outbox = asked(256);
     let to = Target::Room("lobby".into());
     outbox.submit(at(0), Ticket(257), (to, None), String::new(), Level::Stored).unwrap();
     outbox.busy(RequestId(1), at(10));
-    // 255 are under way in a window of 128.
+    // 255 are in flight with a window of 128.
     for n in 2..=64 {
         outbox.sent(&sent(n, n, Level::Stored));
         assert_eq!(outbox.next_step(at(10)), None, "{} under way", 256 - n);
@@ -173,7 +173,7 @@ fn a_window_that_was_halved_grows_with_every_answer() {
 }
 
 #[test]
-fn a_pace_holds_back_and_says_until_when() {
+fn pacing_delays_sends_and_reports_deadline() {
     let mut outbox = named(1000);
     let mut gone = 0;
     while outbox.next_step(at(0)) == Some(Step::Send) {
@@ -188,7 +188,7 @@ fn a_pace_holds_back_and_says_until_when() {
 }
 
 #[test]
-fn at_the_bound_new_messages_wait_and_none_that_is_only_stored_leaves() {
+fn at_limit_new_messages_wait_and_stored_ones_are_retained() {
     let mut outbox = named(0);
     for n in 1..=KEPT_MAX as u64 {
         outbox.kept.insert(mid(n), Kept::new(n, Ticket(n), at(0), Level::Stored));
@@ -202,7 +202,7 @@ fn at_the_bound_new_messages_wait_and_none_that_is_only_stored_leaves() {
     (0..DRAFTS_MAX).for_each(|_| say(&mut outbox).unwrap());
     assert!(matches!(say(&mut outbox), Err(Failure::Refused(Code::Busy, _))));
     assert_eq!(outbox.next_step(at(0)), None);
-    // All of it is said again elsewhere, and makes room when it is safe.
+    // All are resent to another server, and free space once replicated.
     outbox.lost();
     assert_eq!(outbox.next_step(at(0)), Some(Step::Send));
     assert_eq!(outbox.unsent.len(), KEPT_MAX);
@@ -214,7 +214,7 @@ fn at_the_bound_new_messages_wait_and_none_that_is_only_stored_leaves() {
 }
 
 #[test]
-fn a_window_of_ids_that_are_being_kept_is_a_window() {
+fn ids_awaiting_journal_count_towards_window() {
     let mut outbox = Outbox::new();
     outbox.restore(at(0), &Journal::default());
     for n in 1..=WINDOW_MAX as u64 + 1 {
@@ -240,7 +240,7 @@ fn a_window_of_ids_that_are_being_kept_is_a_window() {
 }
 
 #[test]
-fn a_window_that_was_halved_is_whole_at_the_next_server() {
+fn halved_window_resets_at_next_server() {
     let mut outbox = asked(256);
     outbox.busy(RequestId(1), at(10));
     outbox.lost();

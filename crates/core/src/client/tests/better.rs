@@ -1,8 +1,8 @@
-//! Changing over to a better connection to the same server.
+//! Upgrading to a better connection to the same server.
 
 use super::*;
 
-/// What a client does when it hears of a better connection.
+/// The client's outputs when it is offered a better connection.
 fn offered(client: &mut Client, conn: Conn) -> Vec<Output> {
     drain(client);
     client.handle(at(10), Input::Better(conn));
@@ -10,7 +10,7 @@ fn offered(client: &mut Client, conn: Conn) -> Vec<Output> {
 }
 
 #[test]
-fn a_client_goes_on_over_a_better_connection_and_its_program_hears_of_no_loss() {
+fn upgrade_is_invisible_to_application() {
     let (mut client, conn) = attached();
     let change = [Output::Hangup(conn), Output::Dial(Conn(2), "s1:1".into())];
     assert_eq!(offered(&mut client, conn), change);
@@ -23,7 +23,7 @@ fn a_client_goes_on_over_a_better_connection_and_its_program_hears_of_no_loss() 
 }
 
 #[test]
-fn a_client_that_waits_for_an_answer_does_not_change_over() {
+fn no_upgrade_while_response_is_pending() {
     let (mut client, conn) = attached();
     say(&mut client, 1, "hello");
     let [send] = &sends(&mut client)[..] else { panic!("not sent") };
@@ -43,7 +43,7 @@ fn a_client_that_waits_for_an_answer_does_not_change_over() {
 }
 
 #[test]
-fn a_client_that_says_goodbye_does_not_change_over() {
+fn no_upgrade_while_detaching() {
     let (mut client, conn) = attached();
     client.handle(at(2), Input::Command(Command::Detach));
     assert_eq!(offered(&mut client, conn), []);

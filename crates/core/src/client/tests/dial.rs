@@ -1,40 +1,40 @@
-//! How a client finds a server while others are silent, far away or about to start.
+//! Finding a server while others are silent, distant or still starting.
 
 use super::*;
 use crate::wire::session::{Attach, CLIENT_MINOR};
 
-/// When a dial is sent again, as QUIC does.
+/// When a dial is retransmitted, as in QUIC.
 const SENT_AGAIN: [u64; 4] = [0, 1000, 3000, 7000];
 
-/// What a server does with a client.
+/// How a server treats a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Does {
-    /// Nothing.
+    /// It never responds.
     Silent,
-    /// Says at once that nobody listens.
+    /// It refuses the connection immediately.
     Refuses,
-    /// Connects, after so many milliseconds, and says that it is not ready.
+    /// It connects after this many milliseconds and reports that it is not ready.
     Starts(u64),
-    /// Connects, and does not answer the attach.
+    /// It connects but does not answer the attach.
     Hangs,
-    /// Connects, after so many milliseconds, and takes the client.
+    /// It connects after this many milliseconds and accepts the client.
     Takes(u64),
 }
 
-/// What comes to a server or back from it.
+/// A packet on its way to or from a server.
 enum Comes {
     Dial(Conn),
     Answer(Input),
 }
 
-/// A client, the servers s1 to s3, and what is under way between them.
+/// A client, the servers s1 to s3, and what is in flight between them.
 struct Net {
     client: Client,
     now: u64,
     does: [Does; 3],
     order: u64,
     way: BTreeMap<(u64, u64), Comes>,
-    /// Which server each dial that nobody gave up is for.
+    /// The server of each active dial.
     dials: BTreeMap<Conn, usize>,
 }
 
@@ -79,7 +79,7 @@ impl Net {
         }
     }
 
-    /// Lets time pass up to a moment, or until a server took the client; tells when that was.
+    /// Runs until `upto` or until a server accepts the client, and returns that time.
     fn go(&mut self, upto: u64) -> u64 {
         while self.client.server().is_none() {
             let due =
@@ -124,7 +124,7 @@ impl Net {
         }
     }
 
-    /// The client's server dies, and says so.
+    /// Disconnects the client from its server.
     fn lose(&mut self) {
         let (conn, _) = self.dials.pop_last().unwrap();
         assert!(self.dials.is_empty(), "all others were hung up");
@@ -135,7 +135,7 @@ impl Net {
 }
 
 #[test]
-fn a_silent_server_costs_a_second_at_each_fail_over_however_often_it_was_dialled() {
+fn silent_server_costs_one_second_per_failover() {
     let mut net = Net::new([Does::Silent, Does::Takes(5), Does::Takes(5)]);
     let mut waited = Vec::new();
     for _ in 0..8 {
@@ -148,7 +148,7 @@ fn a_silent_server_costs_a_second_at_each_fail_over_however_often_it_was_dialled
 }
 
 #[test]
-fn a_server_that_starts_again_is_found_soon_while_all_others_are_silent() {
+fn restarted_server_is_found_while_others_are_silent() {
     for down in [2000, 8000, 15_000, 30_000] {
         let mut net = Net::new([Does::Silent, Does::Silent, Does::Refuses]);
         net.go(down);
@@ -156,13 +156,13 @@ fn a_server_that_starts_again_is_found_soon_while_all_others_are_silent() {
         net.go(down * 2);
         net.does[2] = Does::Takes(5);
         let waited = net.go(down * 2 + 60_000) - down * 2;
-        // Its own back-off, and the turns of the two others.
+        // Its own backoff, plus the turns of the other two.
         assert!(waited <= 7010, "{waited} ms after {down} ms");
     }
 }
 
 #[test]
-fn a_silent_network_that_is_there_again_is_noticed_within_seconds() {
+fn restored_network_is_noticed_within_seconds() {
     for down in [500, 5500, 10_500, 33_000] {
         let mut net = Net::new([Does::Silent; 3]);
         net.go(down);
@@ -173,8 +173,9 @@ fn a_silent_network_that_is_there_again_is_noticed_within_seconds() {
 }
 
 #[test]
-fn servers_700_ms_away_are_attached_to_at_the_first_dial() {
-    // Two round trips of a handshake; the next server is dialled meanwhile, and hung up.
+fn distant_server_is_attached_at_first_dial() {
+    // The handshake takes two round trips. Meanwhile the next server is dialled, and then
+    // cancelled.
     let mut net = Net::new([Does::Takes(1400); 3]);
     assert_eq!(net.go(60_000), 1401);
     assert_eq!(net.client.server(), Some(&slot("s1")));
@@ -182,28 +183,28 @@ fn servers_700_ms_away_are_attached_to_at_the_first_dial() {
 }
 
 #[test]
-fn a_far_server_is_got_to_though_a_near_one_connects_first_and_refuses() {
+fn distant_server_is_reached_although_near_one_rejects_first() {
     let mut net = Net::new([Does::Takes(1400), Does::Starts(5), Does::Starts(5)]);
     assert_eq!(net.go(60_000), 1401);
 }
 
 #[test]
-fn two_servers_that_do_not_answer_an_attach_keep_nobody_from_the_third() {
+fn two_hanging_servers_do_not_block_the_third() {
     let mut net = Net::new([Does::Hangs, Does::Hangs, Does::Takes(5)]);
     let waited = net.go(60_000);
     assert!(waited <= 5020, "{waited} ms");
 }
 
 #[test]
-fn whoever_connects_while_another_looks_at_an_attach_has_his_turn_after_it() {
+fn background_connection_waits_for_current_attach() {
     let mut net = Net::new([Does::Takes(1400), Does::Hangs, Does::Hangs]);
-    // The other one, dialled beside it after a second, has two and a half.
+    // The second server, dialled after one second, gets two and a half seconds.
     assert_eq!(net.go(60_000), 1001 + 2500 + 1);
     assert_eq!(net.client.server(), Some(&slot("s1")));
 }
 
 #[test]
-fn a_server_whose_dial_fails_late_is_dialled_again_at_once() {
+fn late_dial_failure_is_retried_immediately() {
     let mut client = Client::new(Config { roam: Roam::Only("s1:1".into()), ..config() }, 1);
     client.handle_timeout(at(0));
     client.handle_timeout(at(1000));
@@ -215,7 +216,7 @@ fn a_server_whose_dial_fails_late_is_dialled_again_at_once() {
 }
 
 #[test]
-fn a_far_client_of_another_cluster_is_told_too() {
+fn distant_foreign_cluster_is_reported() {
     let mut client = Client::new(config(), 1);
     for ms in [0, 1000, 2000, 3000] {
         client.handle_timeout(at(ms));
@@ -229,7 +230,7 @@ fn a_far_client_of_another_cluster_is_told_too() {
 }
 
 #[test]
-fn a_client_that_ends_gives_up_all_its_dials() {
+fn ending_cancels_all_dials() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     client.handle_timeout(at(1000));
@@ -240,7 +241,7 @@ fn a_client_that_ends_gives_up_all_its_dials() {
 }
 
 #[test]
-fn the_first_timeout_dials_and_the_connection_gets_an_attach() {
+fn first_timeout_dials_and_attaches() {
     let mut client = Client::new(Config { nick: Some("ann".into()), ..config() }, 1);
     assert_eq!(client.next_deadline(), Some(Time::default()));
     client.handle_timeout(at(0));
@@ -258,7 +259,7 @@ fn the_first_timeout_dials_and_the_connection_gets_an_attach() {
 }
 
 #[test]
-fn the_next_server_is_dialled_beside_a_silent_one() {
+fn next_server_is_dialled_in_parallel_with_silent_one() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     drain(&mut client);
@@ -272,7 +273,7 @@ fn the_next_server_is_dialled_beside_a_silent_one() {
 }
 
 #[test]
-fn a_client_of_another_cluster_is_told_at_once() {
+fn foreign_cluster_is_reported_immediately() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     for dial in 1..=3 {
@@ -287,7 +288,7 @@ fn a_client_of_another_cluster_is_told_at_once() {
 }
 
 #[test]
-fn one_stranger_among_the_servers_ends_nothing() {
+fn one_untrusted_server_does_not_end_client() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     for _ in 0..2 {
@@ -298,7 +299,7 @@ fn one_stranger_among_the_servers_ends_nothing() {
     client.handle(at(2), Input::Disconnected(conn, "no answer".into()));
     assert!(!client.is_ended(), "the third may be of the cluster");
 
-    // Nor when all answer so later on: once attached, a client knows better.
+    // Nor do all of them, once the client has been attached.
     let (mut client, conn) = attached();
     client.handle(at(3), Input::Disconnected(conn, "gone".into()));
     for ms in (4..).step_by(1000).take(12) {
@@ -314,7 +315,7 @@ fn one_stranger_among_the_servers_ends_nothing() {
 }
 
 #[test]
-fn a_dial_that_is_over_is_not_attached() {
+fn cancelled_dial_is_not_attached() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (first, _) = dialed(&mut client);
@@ -326,7 +327,7 @@ fn a_dial_that_is_over_is_not_attached() {
 }
 
 #[test]
-fn a_stranger_at_a_dial_that_is_over_is_no_news() {
+fn untrusted_server_on_cancelled_dial_is_ignored() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (first, _) = dialed(&mut client);

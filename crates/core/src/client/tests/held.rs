@@ -1,8 +1,9 @@
-//! Where no server takes messages: a client stays, holds them back and looks around.
+//! When no server accepts messages, the client stays attached, holds them and retries other
+//! servers.
 
 use super::*;
 
-/// Lets a client hear its server for so long, and tells what it does meanwhile.
+/// Keeps the server alive for this interval and returns the client's outputs.
 fn listen(client: &mut Client, conn: Conn, ms: std::ops::Range<u64>) -> Vec<Output> {
     let mut done = Vec::new();
     for now in ms.step_by(500) {
@@ -16,7 +17,7 @@ fn listen(client: &mut Client, conn: Conn, ms: std::ops::Range<u64>) -> Vec<Outp
     done
 }
 
-/// What a client's program is told about its servers.
+/// The application's events about its servers.
 fn told(outputs: &[Output]) -> Vec<String> {
     let told = outputs.iter().filter_map(|output| match output {
         Output::Emit(ClientEvent::Lost { why: LostWhy::Looking, .. }) => Some("looks".to_owned()),
@@ -27,7 +28,7 @@ fn told(outputs: &[Output]) -> Vec<String> {
     told.collect()
 }
 
-/// Refuses what a client asks now. If it leaves for another server that one answers.
+/// Rejects the client's current request. If the client fails over, the next server accepts it.
 fn turn_down(client: &mut Client, conn: &mut Conn, ms: u64, code: Code) -> Vec<String> {
     let request = match &requests(client)[..] {
         [.., Request::Send(send)] => send.request,
@@ -47,7 +48,7 @@ fn turn_down(client: &mut Client, conn: &mut Conn, ms: u64, code: Code) -> Vec<S
     told(&outputs)
 }
 
-/// A client that has said something which none of the three servers took.
+/// A client with a message that all three servers rejected.
 fn held() -> (Client, Conn) {
     let (mut client, mut conn) = attached();
     say(&mut client, 5, "one");
@@ -61,7 +62,7 @@ fn held() -> (Client, Conn) {
 }
 
 #[test]
-fn where_no_server_takes_messages_a_client_stays_and_tries_again() {
+fn client_stays_and_retries() {
     let (mut client, mut conn) = held();
     let again = |client: &mut Client, conn: Conn, ms: std::ops::Range<u64>| {
         let sends = listen(client, conn, ms).into_iter().filter_map(|output| match output {
@@ -74,7 +75,7 @@ fn where_no_server_takes_messages_a_client_stays_and_tries_again() {
     client.handle(at(7000), Input::Item(conn, refuse(request, Code::Storage)));
     assert_eq!(told(&drain(&mut client)), [""; 0], "that is known");
 
-    // Later the others are tried again, without a word for people.
+    // Later the other servers are retried, without notifying the user.
     let [request] = again(&mut client, conn, 7500..12_000)[..] else { panic!("not once") };
     client.handle(at(12_000), Input::Item(conn, refuse(request, Code::Storage)));
     let outputs = drain(&mut client);
@@ -90,7 +91,7 @@ fn where_no_server_takes_messages_a_client_stays_and_tries_again() {
     client.handle(at(12_100), Input::Item(conn, sent(send, Level::Stored)));
     drain(&mut client);
 
-    // It was taken: the next refusal is news.
+    // The message was accepted, so the next rejection is reported again.
     say(&mut client, 6, "two");
     client.handle_timeout(at(12_150));
     let told = turn_down(&mut client, &mut conn, 12_200, Code::Storage);
@@ -99,7 +100,7 @@ fn where_no_server_takes_messages_a_client_stays_and_tries_again() {
 }
 
 #[test]
-fn a_server_that_was_left_a_moment_ago_is_tried_again_before_anything_is_held_back() {
+fn recently_left_server_is_retried_before_holding() {
     let mut config = config();
     config.servers.pop();
     let mut client = Client::new(config, 1);
@@ -112,7 +113,7 @@ fn a_server_that_was_left_a_moment_ago_is_tried_again_before_anything_is_held_ba
     accept(&mut client, 10_000, conn, two("s2"));
     drain(&mut client);
     say(&mut client, 5, "one");
-    // Within a tenth of a second the other one may be dialled again.
+    // The other server may be dialled again within a tenth of a second.
     for (ms, expected) in [(10_010, vec![]), (10_100, vec!["lost s2"])] {
         client.handle_timeout(at(ms));
         let [send] = &sends(&mut client)[..] else { panic!("not said at {ms}") };
@@ -122,7 +123,7 @@ fn a_server_that_was_left_a_moment_ago_is_tried_again_before_anything_is_held_ba
 }
 
 #[test]
-fn what_was_held_back_goes_again_one_by_one() {
+fn held_messages_are_resent_one_by_one() {
     let (mut client, conn) = held();
     for ticket in 6..10 {
         say(&mut client, ticket, "more");
@@ -135,7 +136,7 @@ fn what_was_held_back_goes_again_one_by_one() {
 }
 
 #[test]
-fn what_is_asked_where_no_server_writes_is_refused_with_the_reason() {
+fn write_request_fails_with_reason() {
     let (mut client, mut conn) = attached();
     ask(&mut client, 1000, 6, Ask::Topic { room: "lobby".into(), text: Some("tea".into()) });
     for ms in [1000, 1010] {
@@ -150,7 +151,7 @@ fn what_is_asked_where_no_server_writes_is_refused_with_the_reason() {
 }
 
 #[test]
-fn what_was_held_back_goes_one_by_one_at_the_next_server_too() {
+fn held_messages_go_one_by_one_at_next_server() {
     let (mut client, conn) = held();
     say(&mut client, 6, "two");
     client.handle(at(1500), Input::Disconnected(conn, "gone".into()));
@@ -161,7 +162,7 @@ fn what_was_held_back_goes_one_by_one_at_the_next_server_too() {
 }
 
 #[test]
-fn that_messages_are_held_back_is_told_once_whatever_is_said_besides() {
+fn hold_is_reported_once() {
     let (mut client, conn) = held();
     say(&mut client, 6, "two");
     let said = listen(&mut client, conn, 1500..7000);
@@ -171,7 +172,7 @@ fn that_messages_are_held_back_is_told_once_whatever_is_said_besides() {
 }
 
 #[test]
-fn once_nothing_is_held_back_any_more_what_befalls_a_client_is_news_again() {
+fn reporting_resumes_once_nothing_is_held() {
     let (mut client, mut conn) = held();
     let here = client.server().expect("a server").clone();
     let said = listen(&mut client, conn, 1500..7000);
@@ -190,7 +191,7 @@ fn once_nothing_is_held_back_any_more_what_befalls_a_client_is_news_again() {
 }
 
 #[test]
-fn what_was_missed_is_read_again_later_if_no_server_can_tell_it_now() {
+fn refetch_is_retried_later() {
     let (mut client, conn) = held();
     let bob = AccountId::new(8);
     let gap = Gap { room: RoomId::direct(ME, bob), since: Key::MIN, with: Some(bob) };

@@ -1,4 +1,4 @@
-//! What outlives a client.
+//! Messages that survive a client restart.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ fn keeping(journal: Journal) -> Client {
     Client::new(Config { journal: Some(journal), ..config() }, 1)
 }
 
-/// Attached to s1; what comes of that is left to be polled.
+/// Attaches to s1 without draining the outputs.
 fn attach(client: &mut Client) -> Conn {
     client.handle_timeout(at(0));
     let (conn, _) = dialed(client);
@@ -17,7 +17,7 @@ fn attach(client: &mut Client) -> Conn {
     conn
 }
 
-/// The notes handed over, with their batches, and the messages that left.
+/// The journal batches emitted and the messages sent.
 fn left(client: &mut Client) -> (Vec<(u64, Vec<Note>)>, Vec<Send>) {
     let (mut notes, mut sends) = (Vec::new(), Vec::new());
     for output in drain(client) {
@@ -35,7 +35,7 @@ fn lobby(text: &str) -> (Target, String) {
 }
 
 #[test]
-fn no_message_leaves_before_its_words_and_its_id_are_kept() {
+fn message_waits_until_text_and_id_are_journaled() {
     let mut client = keeping(Journal::default());
     attach(&mut client);
     let (notes, _) = left(&mut client);
@@ -62,7 +62,7 @@ fn no_message_leaves_before_its_words_and_its_id_are_kept() {
 }
 
 #[test]
-fn what_was_handed_over_is_told_as_kept_also_after_the_end() {
+fn journaled_messages_are_reported_after_client_ends() {
     let mut client = keeping(Journal::default());
     let conn = attach(&mut client);
     say(&mut client, 5, "hello");
@@ -75,7 +75,7 @@ fn what_was_handed_over_is_told_as_kept_also_after_the_end() {
 }
 
 #[test]
-fn a_message_is_struck_out_once_it_is_replicated_and_not_before() {
+fn message_leaves_journal_only_when_replicated() {
     let mut client = keeping(Journal::default());
     let conn = attach(&mut client);
     say(&mut client, 5, "hello");
@@ -89,7 +89,7 @@ fn a_message_is_struck_out_once_it_is_replicated_and_not_before() {
 }
 
 #[test]
-fn what_an_earlier_client_left_is_sent_first_and_under_its_ids() {
+fn restored_messages_are_sent_first_with_their_ids() {
     let (first, second) = (Mid::at(CLOCK_MS - 90, 1), Mid::at(CLOCK_MS - 80, 2));
     let said = |nth, text| {
         let (to, text) = lobby(text);
@@ -130,7 +130,7 @@ fn what_an_earlier_client_left_is_sent_first_and_under_its_ids() {
 }
 
 #[test]
-fn what_another_account_left_is_never_sent() {
+fn messages_of_another_account_are_never_sent() {
     let (to, text) = lobby("secret");
     let said = Note::Said { nth: 1, to, text, level: Level::Replicated };
     let notes = [Note::Account(AccountId::new(8)), said];
@@ -147,7 +147,7 @@ fn what_another_account_left_is_never_sent() {
 }
 
 #[test]
-fn without_a_disk_messages_go_all_the_same() {
+fn messages_are_sent_after_journal_failure() {
     let mut client = keeping(Journal::default());
     attach(&mut client);
     say(&mut client, 5, "hello");
@@ -160,11 +160,11 @@ fn without_a_disk_messages_go_all_the_same() {
     assert_eq!((notes.len(), sends.len()), (0, 1));
 }
 
-/// Servers that take a message or not, answer or not; a client that crashes at any moment and
-/// begins again with the notes that were on disk then. Each message that was ever reported as kept
-/// is taken under exactly one id.
+/// Servers randomly accept and acknowledge messages, while the client crashes at any moment and
+/// restarts from the records on disk. Each message that was ever reported as journaled must be
+/// accepted under exactly one id.
 #[test]
-fn whatever_crashes_a_kept_message_is_taken_under_one_id() {
+fn journaled_message_has_one_id_across_crashes() {
     let (mut crashes, mut resent) = (0, 0);
     for seed in 0..300 {
         let mut rng = Rng::new(seed);
@@ -177,7 +177,7 @@ fn whatever_crashes_a_kept_message_is_taken_under_one_id() {
         let mut writing: VecDeque<(u64, Vec<Note>)> = VecDeque::new();
         let mut wire: VecDeque<(Conn, Send)> = VecDeque::new();
         let mut texts: BTreeMap<Ticket, String> = BTreeMap::new();
-        // While nobody answers, what is said gets no id: that is noted later, by itself.
+        // While no server answers, a message gets no id. The id is journaled separately later.
         let mut dialled = None;
         for step in 0..400 {
             now += rng.below(40);
@@ -217,7 +217,7 @@ fn whatever_crashes_a_kept_message_is_taken_under_one_id() {
                 }
                 _ if rng.below(4) == 0 => {
                     crashes += 1;
-                    // What is being written may be on disk already.
+                    // A write in progress may already be on disk.
                     if let Some((_, notes)) = writing.pop_front().filter(|_| rng.below(2) == 0) {
                         disk.push(notes);
                     }
@@ -245,7 +245,8 @@ fn whatever_crashes_a_kept_message_is_taken_under_one_id() {
                 }
             }
         }
-        // Everything is written and answered; a last client sends what an answer lost.
+        // Complete all writes and responses. A last client resends what a lost acknowledgement left
+        // pending.
         for round in 0..2000 {
             now += 50;
             if round == 0 {
@@ -290,7 +291,7 @@ fn whatever_crashes_a_kept_message_is_taken_under_one_id() {
 }
 
 #[test]
-fn notes_that_number_a_message_as_no_client_does_are_none() {
+fn out_of_range_message_numbers_are_rejected() {
     for (nth, sound) in [(1 << 48, true), ((1 << 48) + 1, false), (u64::MAX, false)] {
         let (to, text) = lobby("one");
         let notes = vec![Note::Said { nth, to, text, level: Level::Stored }];
@@ -303,8 +304,8 @@ fn notes_that_number_a_message_as_no_client_does_are_none() {
 }
 
 #[test]
-fn what_is_said_follows_what_was_left_whatever_was_asked_before_a_server_told_the_time() {
-    // By a server's clock that was half a second ahead.
+fn new_ids_follow_restored_ones_despite_early_request() {
+    // Generated from a server clock that was half a second ahead.
     let before = Mid::at(CLOCK_MS + 500, 1);
     let (to, text) = lobby("one");
     let said = Note::Said { nth: 1, to, text, level: Level::Stored };

@@ -1,9 +1,9 @@
-//! Each line is told once, and the cursor covers only what is proved.
+//! Each entry is delivered once, and the cursor covers only what is proven.
 
 use super::*;
 
-/// A client with the lobby open that remembers one line, and has been told and forgotten those of
-/// the log of run 2 up to `upto`.
+/// A client with the lobby open that remembers only one entry, and has delivered and forgotten the
+/// entries of run 2 up to `upto`.
 fn forgetful(upto: u64) -> (Client, Conn) {
     let (mut client, conn) = attached_with(Config { remembered: 1, ..config() });
     open_lobby(&mut client, conn, vec![]);
@@ -16,10 +16,10 @@ fn forgetful(upto: u64) -> (Client, Conn) {
 }
 
 #[test]
-fn a_message_that_moved_is_told_once_though_it_is_forgotten() {
+fn moved_message_is_delivered_once_although_forgotten() {
     let (mut client, conn) = forgetful(10);
     let told = line(2, 3, 3, "told");
-    // The server that took it first is back: the same message under a smaller key.
+    // The server that accepted it first is back, so the same message has a smaller key.
     let event = Event { seq: 7, hlc: Hlc::at_ms(CLOCK_MS), ..(*told.event).clone() };
     let first = Line { origin: Origin::new(9), event: Arc::new(event) };
     let moved =
@@ -27,15 +27,15 @@ fn a_message_that_moved_is_told_once_though_it_is_forgotten() {
     client.handle(at(20), Input::Item(conn, moved(told.key())));
     assert_eq!(events(&mut client), [], "it was told as event 3 of the other log");
 
-    // One whose old place this client never saw, as after a gap, is news.
+    // A message whose old position this client never saw, as after a gap, is new.
     client.handle(at(20), Input::Item(conn, moved(line(2, 11, 11, "lost").key())));
     assert!(matches!(&events(&mut client)[..], [ClientEvent::Line { .. }]));
 }
 
 #[test]
-fn lines_told_elsewhere_that_reach_a_server_later_are_told_once_though_they_are_forgotten() {
+fn entries_reaching_stale_server_later_are_not_redelivered() {
     let (mut client, conn) = forgetful(10);
-    // The new server lacked them, welcomed the client as stale, and has them now.
+    // The new server lacked them at the attach and has them now.
     let conn = fail_over(&mut client, conn, welcome("s2"));
     drain(&mut client);
     for seq in 1..=11 {
@@ -47,7 +47,7 @@ fn lines_told_elsewhere_that_reach_a_server_later_are_told_once_though_they_are_
 }
 
 #[test]
-fn a_line_is_told_once_whatever_a_server_replays() {
+fn replayed_entries_are_delivered_once() {
     let (mut client, conn) = attached();
     let (old, new) = (line(1, 1, 0, "old"), line(1, 2, 10, "new"));
     open_lobby(&mut client, conn, vec![old.clone()]);
@@ -56,7 +56,7 @@ fn a_line_is_told_once_whatever_a_server_replays() {
     let rooms = vec![lobby()];
     let conn = fail_over(&mut client, conn, Welcome { rooms, ..welcome("s2") });
     drain(&mut client);
-    // The sender repeated `new` at s2, whose log gives it another place.
+    // The sender resent `new` to s2, whose log gives it another key.
     let mut alias = (*new.event).clone();
     alias.seq = 40;
     let alias = Line { origin: Origin::new(2), event: Arc::new(alias) };
@@ -68,7 +68,7 @@ fn a_line_is_told_once_whatever_a_server_replays() {
 }
 
 #[test]
-fn the_cursor_rises_with_tokens_and_with_lines_after_the_first_token() {
+fn cursor_advances_with_tokens_and_live_entries() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     client.handle(at(3), Input::Item(conn, shown(&line(1, 5, 0, "replayed"))));
@@ -81,7 +81,7 @@ fn the_cursor_rises_with_tokens_and_with_lines_after_the_first_token() {
 }
 
 #[test]
-fn a_gap_takes_back_what_lines_seemed_to_prove() {
+fn gap_rolls_back_cursor() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let log = Log::of(Origin::new(1));
@@ -94,7 +94,7 @@ fn a_gap_takes_back_what_lines_seemed_to_prove() {
 }
 
 #[test]
-fn a_line_that_waited_long_proves_nothing() {
+fn delayed_entry_does_not_advance_cursor() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     client.handle(at(3), Input::Item(conn, token(&[(1, 5)])));
@@ -103,7 +103,7 @@ fn a_line_that_waited_long_proves_nothing() {
 }
 
 #[test]
-fn history_before_the_opening_is_not_told_when_the_cursor_knows_nothing_of_it() {
+fn history_before_opening_is_not_delivered() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let rooms = vec![lobby()];
@@ -117,7 +117,7 @@ fn history_before_the_opening_is_not_told_when_the_cursor_knows_nothing_of_it() 
 }
 
 #[test]
-fn a_line_more_than_a_second_older_than_the_newest_is_late() {
+fn entry_over_a_second_older_than_newest_is_late() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let newest = line(1, 1, 1500, "newest");
@@ -132,7 +132,7 @@ fn a_line_more_than_a_second_older_than_the_newest_is_late() {
 }
 
 #[test]
-fn a_line_of_a_second_ago_is_too_old_to_prove_those_before_it() {
+fn second_old_entry_does_not_advance_cursor() {
     let log = Log::of(Origin::new(1));
     let covered = |ms: u64| {
         let (mut client, conn) = attached();

@@ -1,4 +1,4 @@
-//! Coming in by name and password.
+//! Logging in with a name and password.
 
 use super::*;
 use crate::chat::features::check_name::CheckName;
@@ -15,7 +15,7 @@ fn login() -> Login {
     Login { name: "bob".into(), password: Secret::new("correct horse"), device: "laptop".into() }
 }
 
-/// What was asked, a login read.
+/// The client's requests as text, with logins decoded.
 fn said(client: &mut Client) -> Vec<String> {
     let say = |request: Request| match request {
         Request::Feature(Asked { number: Login::NUMBER, what, .. }) => {
@@ -41,7 +41,7 @@ fn refuse(client: &mut Client, conn: Conn, code: Code) {
 }
 
 #[test]
-fn a_client_logs_in_before_it_attaches_and_forgets_the_password() {
+fn login_precedes_attach_and_password_is_forgotten() {
     let mut client = Client::new(config(), 1);
     client.log_in(at(0), login()).unwrap();
     client.handle_timeout(at(0));
@@ -61,7 +61,7 @@ fn a_client_logs_in_before_it_attaches_and_forgets_the_password() {
 }
 
 #[test]
-fn a_wrong_password_ends_a_client_that_is_nobody_and_a_busy_server_is_left_for_another() {
+fn wrong_password_ends_new_client_and_busy_server_fails_over() {
     let mut client = Client::new(config(), 1);
     client.log_in(at(0), login()).unwrap();
     client.handle_timeout(at(0));
@@ -78,7 +78,7 @@ fn a_wrong_password_ends_a_client_that_is_nobody_and_a_busy_server_is_left_for_a
 }
 
 #[test]
-fn whoever_was_somebody_stays_that_if_the_password_is_wrong() {
+fn wrong_password_keeps_previous_account() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -95,7 +95,7 @@ fn whoever_was_somebody_stays_that_if_the_password_is_wrong() {
 }
 
 #[test]
-fn what_somebody_asked_for_is_not_done_to_the_account_that_he_logs_in_to() {
+fn pending_requests_do_not_apply_to_new_account() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -113,7 +113,7 @@ fn what_somebody_asked_for_is_not_done_to_the_account_that_he_logs_in_to() {
 }
 
 #[test]
-fn nobody_becomes_another_while_something_he_said_is_not_safe() {
+fn login_is_refused_while_message_is_unreplicated() {
     let (mut client, _) = attached();
     say(&mut client, 1, "hello");
     let why = "your last message has not been replicated yet; try again in a moment";
@@ -121,7 +121,7 @@ fn nobody_becomes_another_while_something_he_said_is_not_safe() {
 }
 
 #[test]
-fn what_was_said_before_the_first_server_answered_is_not_said_by_whoever_logs_in() {
+fn login_is_refused_with_message_queued_before_first_attach() {
     let journal = Some([Note::Account(ME)].into_iter().collect());
     let mut client = Client::new(Config { journal, ..config() }, 1);
     say(&mut client, 1, "hello");
@@ -129,13 +129,13 @@ fn what_was_said_before_the_first_server_answered_is_not_said_by_whoever_logs_in
 }
 
 #[test]
-fn whoever_still_has_a_token_says_what_he_left_before_he_becomes_another() {
+fn login_with_token_is_refused_until_journal_is_sent() {
     let journal = Some(left_by(Some(ME)));
     let mut client = Client::new(Config { journal, token: vec![1], ..config() }, 1);
     assert!(client.log_in(at(0), login()).is_err());
 }
 
-/// Somebody left a line unsaid, perhaps before he had an account.
+/// A journal with an unsent message, possibly from before there was an account.
 fn left_by(account: Option<AccountId>) -> Journal {
     let (to, text, level) = (Target::Room("lobby".into()), "hello".to_owned(), Level::Stored);
     let said = Note::Said { nth: 1, to, text, level };
@@ -143,7 +143,7 @@ fn left_by(account: Option<AccountId>) -> Journal {
     account.map(Note::Account).into_iter().chain([said, named]).collect()
 }
 
-/// Bob logs in where that was left.
+/// Bob logs in on a client with that journal.
 fn comes_where_a_line_was_left_by(account: Option<AccountId>) -> (Client, Conn) {
     let journal = Some(left_by(account));
     let mut client = Client::new(Config { journal, ..config() }, 1);
@@ -156,7 +156,7 @@ fn comes_where_a_line_was_left_by(account: Option<AccountId>) -> (Client, Conn) 
 }
 
 #[test]
-fn whoever_has_to_log_in_again_says_what_he_left_unsaid() {
+fn journal_is_sent_after_logging_in_again() {
     for whose in [Some(BOB), None] {
         let (mut client, conn) = comes_where_a_line_was_left_by(whose);
         let welcome = Welcome { account: BOB, ..welcome("s1") };
@@ -167,7 +167,7 @@ fn whoever_has_to_log_in_again_says_what_he_left_unsaid() {
 }
 
 #[test]
-fn whoever_logs_in_where_another_left_a_line_does_not_say_it_and_is_nobody_yet() {
+fn login_with_foreign_journal_ends_client() {
     let (mut client, _) = comes_where_a_line_was_left_by(Some(ME));
     let told = events(&mut client);
     let conflict = |failure: &Failure| matches!(failure, Failure::Refused(Code::Conflict, _));
@@ -179,7 +179,7 @@ fn whoever_logs_in_where_another_left_a_line_does_not_say_it_and_is_nobody_yet()
 }
 
 #[test]
-fn a_password_does_not_show_itself_in_what_a_client_asks() {
+fn debug_output_hides_password() {
     let (mut client, conn) = (Client::new(config(), 1), Conn(1));
     client.handle_timeout(at(0));
     accept(&mut client, 0, conn, Welcome { minor: FEATURES_SINCE, ..welcome("s1") });
@@ -191,7 +191,7 @@ fn a_password_does_not_show_itself_in_what_a_client_asks() {
 }
 
 #[test]
-fn whoever_is_at_an_older_server_is_told_that_it_knows_no_passwords() {
+fn login_at_older_server_is_refused() {
     let (mut client, _) = attached();
     let why = "s1 does not support passwords: it runs an older version; upgrade it";
     assert_eq!(client.log_in(at(1), login()), Err(Failure::Refused(Code::Unknown, why.into())));

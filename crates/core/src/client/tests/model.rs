@@ -1,6 +1,7 @@
-//! A toy cluster, faithful where a client can tell: every server has its own log and receives the
-//! others' in order; what a client sends may be stored and its answer lost; any server may be left
-//! at any moment; a server replays, room by room, what the cursor does not cover.
+//! A model cluster that is faithful wherever a client can tell. Every server has its own log and
+//! receives the others' in order. A message may be stored while its acknowledgement is lost. The
+//! client may leave any server at any moment. A server replays, room by room, what the cursor does
+//! not cover.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,19 +15,19 @@ const SERVERS: usize = 3;
 /// What happens next in a random history.
 #[derive(Clone, Debug)]
 enum Step {
-    /// The program says something.
+    /// The application sends a message.
     Say,
-    /// Somebody else says something at that server.
+    /// Another user sends a message at this server.
     Other(usize),
-    /// That server takes in what it lacks of that other one's log.
+    /// The first server fetches what it lacks of the second one's log.
     Sync(usize, usize),
-    /// The attached server reads so many of the client's requests.
+    /// The attached server handles this many of the client's requests.
     Serve(usize),
     /// The attached server sends a token.
     Token,
     /// The connection breaks: requests and items in flight are lost.
     Break,
-    /// Lines wait too long and are dropped.
+    /// Entries are queued for too long and dropped.
     Gap,
 }
 
@@ -44,7 +45,7 @@ fn step() -> impl Strategy<Value = Step> {
 
 #[derive(Default)]
 struct Server {
-    /// Log by log, what it holds.
+    /// What it holds of each log.
     logs: BTreeMap<u128, Vec<Line>>,
     mids: BTreeSet<Mid>,
 }
@@ -74,7 +75,7 @@ struct World {
     requests: std::collections::VecDeque<Request>,
     said: u64,
     others: u64,
-    /// Lines the client was told of, in order.
+    /// The entries delivered to the client, in order.
     told: Vec<Line>,
 }
 
@@ -98,7 +99,7 @@ impl World {
         world
     }
 
-    /// Time passes, long enough for every back-off, too short for any silence.
+    /// Advances the clock enough for every backoff, but not for a silence timeout.
     fn advance(&mut self) {
         self.clock += 200;
         if let Some((conn, _)) = self.attached {
@@ -165,7 +166,7 @@ impl World {
         line
     }
 
-    /// What a server tells its session of lines it has just come to hold.
+    /// Delivers a server's newly received entries to its session.
     fn deliver(&mut self, server: usize, lines: Vec<Line>) {
         if self.attached.is_some_and(|(_, at)| at == server) {
             for line in lines {
@@ -270,7 +271,7 @@ impl World {
                 }
             }
             Step::Gap => {
-                // Another log grows here and its lines are dropped, then the server says so.
+                // Append an entry without delivering it, then report the gap.
                 let Some((_, server)) = self.attached else { return };
                 let open = self.client.room_name(RoomId::public("lobby")).is_some();
                 self.others += 1;
@@ -287,7 +288,7 @@ impl World {
         }
     }
 
-    /// All faults end: everything reaches every server and the client's.
+    /// Ends all faults, so that everything reaches every server and the client.
     fn heal(&mut self) {
         for _ in 0..10 {
             self.advance();
@@ -302,10 +303,10 @@ impl World {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// Once healed the client was told every message exactly once, and its own are in the
-    /// timeline in the order in which they were said.
+    /// After healing, the client has received every message exactly once, and its own are in the
+    /// timeline in submission order.
     #[test]
-    fn nothing_is_lost_told_twice_or_reordered(steps in prop::collection::vec(step(), 0..80)) {
+    fn nothing_is_lost_duplicated_or_reordered(steps in prop::collection::vec(step(), 0..80)) {
         let mut world = World::new();
         for step in steps {
             world.step(step);

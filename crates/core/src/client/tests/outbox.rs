@@ -1,9 +1,9 @@
-//! What is said: its ids, its order, how fast it goes, and what becomes of it at the next server.
+//! Sending messages: ids, order, pacing and resending after a failover.
 
 use super::*;
 
 #[test]
-fn a_fail_over_sends_again_in_order_under_the_same_ids() {
+fn failover_resends_in_order_with_same_ids() {
     let (mut client, conn) = attached();
     for n in 0..5 {
         say(&mut client, n, &n.to_string());
@@ -20,7 +20,7 @@ fn a_fail_over_sends_again_in_order_under_the_same_ids() {
 }
 
 #[test]
-fn each_level_is_told_once_and_a_refused_repetition_takes_nothing_back() {
+fn each_level_is_reported_once_and_rejected_resend_revokes_nothing() {
     let (mut client, conn) = attached();
     for n in 1..=3 {
         say(&mut client, n, "hello");
@@ -49,7 +49,7 @@ fn each_level_is_told_once_and_a_refused_repetition_takes_nothing_back() {
 }
 
 #[test]
-fn the_window_holds_back_what_is_not_answered_and_drafts_are_bounded() {
+fn window_limits_in_flight_messages_and_drafts_are_bounded() {
     let (mut client, conn) = attached();
     for n in 0..WINDOW_MAX as u64 + 10 {
         say(&mut client, n, "x");
@@ -68,7 +68,7 @@ fn the_window_holds_back_what_is_not_answered_and_drafts_are_bounded() {
 }
 
 #[test]
-fn a_flood_is_paced_below_what_a_server_takes() {
+fn flood_is_paced_below_server_limit() {
     let (mut client, conn) = attached();
     let (mut sent_at, mut ms) = (Vec::new(), 1);
     for n in 0..1200 {
@@ -89,7 +89,7 @@ fn a_flood_is_paced_below_what_a_server_takes() {
 }
 
 #[test]
-fn a_busy_server_is_asked_again_in_order_after_the_time_it_says() {
+fn busy_server_is_retried_in_order_after_its_delay() {
     let (mut client, conn) = attached();
     for n in 0..3 {
         say(&mut client, n, "x");
@@ -108,7 +108,7 @@ fn a_busy_server_is_asked_again_in_order_after_the_time_it_says() {
 }
 
 #[test]
-fn a_server_that_cannot_write_is_left_with_the_message_in_hand() {
+fn message_moves_on_from_server_that_cannot_write() {
     let (mut client, conn) = attached();
     say(&mut client, 1, "x");
     let first = sends(&mut client);
@@ -122,7 +122,7 @@ fn a_server_that_cannot_write_is_left_with_the_message_in_hand() {
 }
 
 #[test]
-fn ids_come_from_the_servers_clock_and_only_once_it_is_known() {
+fn ids_wait_for_server_clock() {
     let mut client = Client::new(config(), 1);
     say(&mut client, 1, "early");
     client.handle_timeout(at(1));
@@ -139,7 +139,7 @@ fn ids_come_from_the_servers_clock_and_only_once_it_is_known() {
 }
 
 #[test]
-fn a_nick_that_a_server_took_for_somebody_means_him_at_the_next_one() {
+fn resolved_nick_is_kept_after_failover() {
     let (mut client, conn) = attached();
     let (to, text, level) = (Target::Nick("bob".into()), "hi".to_owned(), Level::Stored);
     client.handle(at(1), Input::Command(Command::Send { ticket: Ticket(1), to, text, level }));
@@ -155,7 +155,7 @@ fn a_nick_that_a_server_took_for_somebody_means_him_at_the_next_one() {
 }
 
 #[test]
-fn a_window_of_refusals_as_busy_is_one_refusal() {
+fn burst_of_busy_rejections_counts_once() {
     let (mut client, conn) = attached();
     for n in 0..200 {
         say(&mut client, n, "x");
@@ -170,7 +170,7 @@ fn a_window_of_refusals_as_busy_is_one_refusal() {
 }
 
 #[test]
-fn a_message_below_its_rooms_floor_is_refused_for_good() {
+fn expired_message_is_rejected_permanently() {
     let mid = Mid::at(CLOCK_MS - 3_600_000, 1);
     let (to, text) = (Target::Room("lobby".into()), "old".to_owned());
     let notes =
@@ -196,7 +196,7 @@ fn a_message_below_its_rooms_floor_is_refused_for_good() {
 }
 
 #[test]
-fn an_id_in_the_future_has_the_clock_asked_once_and_any_other_refusal_as_such_is_told() {
+fn future_id_triggers_one_clock_check() {
     let (mut client, conn) = attached();
     for n in 0..2 {
         say(&mut client, n, "x");

@@ -1,11 +1,11 @@
-//! What a program asks and can look up: answers, its name, where its client stands.
+//! The application's interface: requests, responses, the user's name and the client's state.
 
 use super::*;
 use crate::chat::features::Nick;
 use crate::wire::session::FEATURES_SINCE;
 
 #[test]
-fn an_answer_in_parts_is_told_as_one() {
+fn multipart_response_is_delivered_whole() {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 5, Ask::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
@@ -35,7 +35,7 @@ fn an_answer_in_parts_is_told_as_one() {
 }
 
 #[test]
-fn a_taken_name_is_told_once_and_asked_for_again() {
+fn taken_name_is_reported_once_and_requested_again() {
     let mut client = Client::new(Config { nick: Some("bob".into()), ..config() }, 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -53,7 +53,7 @@ fn a_taken_name_is_told_once_and_asked_for_again() {
 }
 
 #[test]
-fn whoever_has_lost_his_name_when_he_comes_to_the_next_server_is_told() {
+fn name_lost_during_failover_is_reported() {
     let (mut client, conn) = attached();
     fail_over(&mut client, conn, Welcome { nick: "ann~2".into(), ..welcome("s2") });
     let named = ClientEvent::Named { nick: "ann~2".into(), taken: Some("ann".into()) };
@@ -61,7 +61,7 @@ fn whoever_has_lost_his_name_when_he_comes_to_the_next_server_is_told() {
 }
 
 #[test]
-fn an_unanswered_ask_goes_to_the_next_server_and_ends_at_its_deadline() {
+fn unanswered_request_fails_over_and_times_out() {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 5, Ask::Rooms);
     assert_eq!(requests(&mut client).len(), 1);
@@ -76,12 +76,12 @@ fn sets_topic() -> Ask {
     Ask::Topic { room: "lobby".into(), text: Some("tea".into()) }
 }
 
-/// The welcome of a server that takes names of changes.
+/// The welcome of a server that supports change ids.
 fn newer(name: &str, clock_ms: u64) -> Welcome {
     Welcome { minor: FEATURES_SINCE, clock_ms, ..welcome(name) }
 }
 
-/// The name of a change that is asked for right behind the attach.
+/// The id of the change requested right after the attach.
 fn name_of_change(client: &mut Client) -> Mid {
     match &requests(client)[..] {
         [Request::Attach(_), Request::Feature(asked)] => asked.mid,
@@ -90,7 +90,7 @@ fn name_of_change(client: &mut Client) -> Mid {
 }
 
 #[test]
-fn a_change_that_is_asked_for_before_a_server_is_there_is_named_by_the_time_of_the_first() {
+fn change_before_first_attach_gets_first_server_time() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -102,7 +102,7 @@ fn a_change_that_is_asked_for_before_a_server_is_there_is_named_by_the_time_of_t
 }
 
 #[test]
-fn a_change_that_is_asked_for_while_a_server_is_away_is_named_by_the_time_of_the_next() {
+fn change_during_outage_gets_next_server_time() {
     let (mut client, conn) = attached();
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);
@@ -112,7 +112,7 @@ fn a_change_that_is_asked_for_while_a_server_is_away_is_named_by_the_time_of_the
 }
 
 #[test]
-fn what_changes_nothing_is_asked_for_without_a_name() {
+fn read_request_has_no_change_id() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -124,7 +124,7 @@ fn what_changes_nothing_is_asked_for_without_a_name() {
 }
 
 #[test]
-fn a_client_tells_its_program_where_it_stands() {
+fn client_exposes_its_state() {
     let mut client = Client::new(config(), 1);
     assert_eq!((client.server(), client.account(), client.is_ended()), (None, None, false));
     assert_eq!((client.sends_free(), client.clock_ms(at(7))), (WINDOW_MAX, 0));
@@ -150,7 +150,7 @@ fn a_client_tells_its_program_where_it_stands() {
 }
 
 #[test]
-fn a_name_is_kept_across_a_fail_over_whoever_changed_it() {
+fn name_change_survives_failover() {
     let nick_line = |seq: u64, ms: u64, actor: AccountId, nick: &str| {
         let body =
             Body::from(crate::types::event::Nick { nick: nick.into(), before: "ann".into() });
@@ -181,7 +181,7 @@ fn a_name_is_kept_across_a_fail_over_whoever_changed_it() {
 }
 
 #[test]
-fn a_program_can_look_up_its_name_and_which_message_waits() {
+fn application_can_query_name_and_pending_ticket() {
     let (mut client, _) = attached();
     say(&mut client, 1, "tea");
     let mid = sends(&mut client)[0].mid;
@@ -189,7 +189,7 @@ fn a_program_can_look_up_its_name_and_which_message_waits() {
 }
 
 #[test]
-fn a_name_that_is_asked_for_is_answered_and_one_that_is_given_is_told() {
+fn requested_name_is_answered_and_assigned_name_is_reported() {
     let named = |request, nick: &str, taken: Option<&str>| {
         let taken = taken.map(str::to_string);
         Item::Named(crate::wire::session::Named { request, nick: nick.into(), taken })
@@ -212,7 +212,7 @@ fn a_name_that_is_asked_for_is_answered_and_one_that_is_given_is_told() {
     };
     assert_eq!((answer.nick.as_str(), &answer.taken), ("anna", &None));
     assert_eq!(wish(&mut client, conn).as_deref(), Some("anna"));
-    // Somebody with an older claim to it appeared.
+    // A user with an older claim to the name has appeared.
     let (mut client, conn) = attached();
     client.handle(at(2), Input::Item(conn, named(RequestId(0), "ann~2", Some("ann"))));
     let told = ClientEvent::Named { nick: "ann~2".into(), taken: Some("ann".into()) };
@@ -221,7 +221,7 @@ fn a_name_that_is_asked_for_is_answered_and_one_that_is_given_is_told() {
 }
 
 #[test]
-fn whose_account_has_another_name_by_now_is_told_that_once_and_keeps_to_it() {
+fn name_changed_elsewhere_is_reported_once_and_kept() {
     let (mut client, conn) = attached();
     let anna = || "anna".to_string();
     let conn = fail_over(&mut client, conn, Welcome { nick: anna(), ..welcome("s2") });
@@ -234,7 +234,7 @@ fn whose_account_has_another_name_by_now_is_told_that_once_and_keeps_to_it() {
 }
 
 #[test]
-fn what_an_older_server_does_not_know_is_refused_with_that_reason() {
+fn unsupported_request_fails_with_reason() {
     let (mut client, _) = attached();
     client.ask(at(1), Ticket(5), &UseInvitation { secret: Secret::of(&[5; 16]) });
     let told = events(&mut client);

@@ -1,11 +1,12 @@
-//! What a refusal means: told, tried again later or elsewhere, or the end of the session.
+//! Rejections are reported, retried later or elsewhere, or end the session.
 
 use super::*;
 use crate::chat::features::Tell as _;
 use crate::chat::features::refused::RefusedFor;
 use crate::wire::session::Why;
 
-/// What becomes of a message that is refused so: `None` if it stays.
+/// The failure reported for a message rejected with this code, or `None` if it stays queued, and
+/// whether the client is still attached.
 fn refused_with(code: Code, (mut client, conn): (Client, Conn)) -> (Option<Failure>, bool) {
     say(&mut client, 5, "one");
     let sends = sends(&mut client);
@@ -18,7 +19,7 @@ fn refused_with(code: Code, (mut client, conn): (Client, Conn)) -> (Option<Failu
 }
 
 #[test]
-fn a_refusal_is_told_or_left_for_another_server_by_its_code() {
+fn code_decides_between_failure_and_failover() {
     use Code::{
         BadMid, BadToken, Busy, ClockSkew, Conflict, Expired, Forbidden, Invalid, Kicked, NotReady,
         Protocol, Storage, Unknown,
@@ -39,7 +40,7 @@ fn a_refusal_is_told_or_left_for_another_server_by_its_code() {
 }
 
 #[test]
-fn a_refusal_of_what_an_earlier_server_may_have_taken_is_told_as_unsure() {
+fn rejection_after_possible_acceptance_is_unsure() {
     let (mut client, conn) = attached();
     say(&mut client, 5, "one");
     let topic =
@@ -69,7 +70,7 @@ fn a_refusal_of_what_an_earlier_server_may_have_taken_is_told_as_unsure() {
 }
 
 #[test]
-fn a_session_that_is_refused_ends_unsure_of_what_was_under_way() {
+fn rejected_session_fails_in_flight_messages_as_unsure() {
     let (mut client, conn) = attached();
     say(&mut client, 5, "asked");
     assert_eq!(requests(&mut client).len(), 1);
@@ -88,7 +89,7 @@ fn a_session_that_is_refused_ends_unsure_of_what_was_under_way() {
 }
 
 #[test]
-fn a_refusal_of_the_session_itself_ends_it_or_is_a_notice() {
+fn session_rejection_ends_client_or_is_a_notice() {
     let told = |code| {
         let (mut client, conn) = attached();
         client.handle(at(3), Input::Item(conn, refuse(RequestId(0), code)));
@@ -107,7 +108,7 @@ fn a_refusal_of_the_session_itself_ends_it_or_is_a_notice() {
 }
 
 #[test]
-fn an_ask_is_refused_to_whoever_asked_and_asked_again_when_it_was_too_early() {
+fn request_rejection_is_reported_and_busy_is_retried() {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 4, Ask::Rooms);
     let [Request::Rooms(rooms)] = &requests(&mut client)[..] else { panic!("no ask") };
@@ -125,9 +126,9 @@ fn an_ask_is_refused_to_whoever_asked_and_asked_again_when_it_was_too_early() {
 }
 
 #[test]
-fn a_program_learns_why_in_finer_words_if_the_server_says_so_of_that_request() {
+fn detailed_reason_applies_only_to_its_request() {
     let (mut client, conn) = attached();
-    // The second time it is told of another request.
+    // The second time, the reason refers to another request.
     for (ticket, off, expected) in [(1, 0, Why::Banned), (2, 1, Why::Kicked)] {
         say(&mut client, ticket, "hello");
         let request = sends(&mut client)[0].request;
@@ -144,7 +145,7 @@ fn a_program_learns_why_in_finer_words_if_the_server_says_so_of_that_request() {
 }
 
 #[test]
-fn a_message_that_failed_and_may_come_all_the_same_is_known_by_its_id() {
+fn possibly_accepted_failed_message_keeps_its_id() {
     let (mut client, conn) = attached();
     (1..=2).for_each(|ticket| say(&mut client, ticket, "perhaps taken"));
     let first: Vec<Mid> = sends(&mut client).into_iter().map(|send| send.mid).collect();
@@ -165,7 +166,8 @@ enum Before {
     Stored,
 }
 
-/// Whether a message is said again where its room is not known. The reason is told of the request so many after it.
+/// Whether a message is resent to a server that does not know its room. The detailed reason refers
+/// to the request `after` ids later.
 fn is_said_again(before: Before, why: Why, after: u64) -> bool {
     let (mut client, mut conn) = attached();
     say(&mut client, 1, "hello");
@@ -186,7 +188,7 @@ fn is_said_again(before: Before, why: Why, after: u64) -> bool {
 }
 
 #[test]
-fn what_another_server_may_have_is_said_again_until_its_room_is_known() {
+fn possibly_accepted_message_is_resent_until_room_is_known() {
     for before in [Before::Died, Before::Stored] {
         assert!(is_said_again(before, Why::NotHere, 0), "{before:?}");
         assert!(!is_said_again(before, Why::NoSuchRoom, 0), "{before:?}: it is gone");

@@ -1,4 +1,4 @@
-//! Reading rooms again after gaps: how far, and what the cursor waits for.
+//! Refetching rooms after gaps, and when the cursor advances.
 
 use super::*;
 
@@ -8,7 +8,7 @@ fn gap_in(room: RoomId, with: Option<AccountId>, since: Key) -> Item {
     Item::Gap(Gap { room, since, with })
 }
 
-/// The page that is asked for now.
+/// The id of the current history request.
 fn asked(client: &mut Client) -> Option<RequestId> {
     requests(client).into_iter().find_map(|request| match request {
         Request::History(history) => Some(read::<History>(&history).request),
@@ -20,7 +20,7 @@ fn page(request: RequestId, lines: Vec<Line>, more: bool) -> Item {
     Item::Page(Page { request, lines, more, complete: true, unreachable: vec![] })
 }
 
-/// A client with the lobby open and a gap in it since the `since`-th line of run 1.
+/// A client with the lobby open and a gap since entry `since` of run 1.
 fn gapped(since: u64) -> (Client, Conn) {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
@@ -29,8 +29,8 @@ fn gapped(since: u64) -> (Client, Conn) {
     (client, conn)
 }
 
-/// Pages of one line each, from line `from` down, until no more are asked for: how many there
-/// were, and whether the client said that more was missed.
+/// Responds with one-entry pages, from entry `from` downwards, until the client stops. Returns the
+/// number of pages and whether the client reported that more was missed.
 fn pages_from(from: u64, since: u64, more: impl Fn(u64) -> bool) -> (u64, bool) {
     let (mut client, conn) = gapped(since);
     let mut request = asked(&mut client).expect("the room is read again");
@@ -52,7 +52,7 @@ fn pages_from(from: u64, since: u64, more: impl Fn(u64) -> bool) -> (u64, bool) 
 }
 
 #[test]
-fn a_gap_is_read_back_to_where_it_began_and_a_hundred_pages_at_most() {
+fn refetch_stops_at_gap_start_or_hundred_pages() {
     assert_eq!(pages_from(1000, 990, |_| true), (10, false), "met");
     assert_eq!(pages_from(1000, 1, |nth| nth < 5), (5, false), "the room has no more");
     assert_eq!(pages_from(1000, 1, |_| true), (100, true), "more is missing than that");
@@ -61,7 +61,7 @@ fn a_gap_is_read_back_to_where_it_began_and_a_hundred_pages_at_most() {
 }
 
 #[test]
-fn the_cursor_waits_for_every_room_that_is_read_again() {
+fn cursor_waits_for_all_refetches() {
     let (mut client, conn) = gapped(1);
     let first = asked(&mut client).expect("the room is read again");
     let bob = AccountId::new(8);
@@ -78,7 +78,7 @@ fn the_cursor_waits_for_every_room_that_is_read_again() {
 }
 
 #[test]
-fn a_room_read_again_without_a_token_meanwhile_proves_no_more_than_before() {
+fn refetch_without_token_does_not_end_replay() {
     let (mut client, conn) = gapped(1);
     let request = asked(&mut client).expect("the room is read again");
     client.handle(at(5), Input::Item(conn, page(request, vec![], false)));
@@ -87,7 +87,7 @@ fn a_room_read_again_without_a_token_meanwhile_proves_no_more_than_before() {
 }
 
 #[test]
-fn a_room_that_is_closed_is_read_no_more_and_the_cursor_goes_on() {
+fn closing_room_cancels_refetch() {
     let (mut client, conn) = gapped(1);
     let request = asked(&mut client).expect("the room is read again");
     client.handle(at(4), Input::Item(conn, token(&[(1, 9)])));
@@ -102,7 +102,7 @@ fn a_room_that_is_closed_is_read_no_more_and_the_cursor_goes_on() {
 }
 
 #[test]
-fn a_conversation_never_seen_is_read_again_after_a_gap() {
+fn unseen_direct_conversation_is_refetched() {
     let (mut client, conn) = attached();
     let bob = AccountId::new(8);
     let (room, with) = (RoomId::direct(ME, bob), Some(bob));
@@ -112,7 +112,7 @@ fn a_conversation_never_seen_is_read_again_after_a_gap() {
 }
 
 #[test]
-fn a_gap_is_read_again_and_the_cursor_waits_for_it() {
+fn gap_is_refetched_before_cursor_advances() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![line(1, 1, 0, "a")]);
     client.handle(at(3), Input::Item(conn, token(&[(1, 1)])));
@@ -148,7 +148,7 @@ fn a_gap_is_read_again_and_the_cursor_waits_for_it() {
 }
 
 #[test]
-fn a_line_after_a_gap_at_the_attach_proves_itself_although_the_first_token_waited_for_it() {
+fn held_first_token_ends_replay_after_refetch() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let room = RoomId::public("lobby");
@@ -168,7 +168,7 @@ fn a_line_after_a_gap_at_the_attach_proves_itself_although_the_first_token_waite
 }
 
 #[test]
-fn a_gap_that_cannot_be_read_again_is_told_and_the_cursor_goes_on() {
+fn failed_refetch_is_reported_and_cursor_resumes() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let gap = Gap { room: RoomId::public("lobby"), since: Key::MIN, with: None };
@@ -192,7 +192,7 @@ fn a_gap_that_cannot_be_read_again_is_told_and_the_cursor_goes_on() {
 }
 
 #[test]
-fn a_page_that_a_busy_server_postpones_is_asked_for_again() {
+fn busy_refetch_is_retried() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let gap = Gap { room: RoomId::public("lobby"), since: Key::MIN, with: None };

@@ -1,4 +1,4 @@
-//! Rooms across a fail-over: which are open, which were left, and under what name.
+//! Open rooms and their names across a failover.
 
 use super::*;
 use crate::chat::features::refused::RefusedFor;
@@ -6,7 +6,7 @@ use crate::chat::features::{Close, Tell as _};
 use crate::wire::session::{FEATURES_SINCE, IDS_SINCE, by_id};
 
 #[test]
-fn a_kicked_session_stays_out_across_a_fail_over() {
+fn kick_survives_failover() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let why = ClosedWhy::Kicked { by: "bob".into(), reason: "enough".into() };
@@ -25,7 +25,7 @@ fn a_kicked_session_stays_out_across_a_fail_over() {
 }
 
 #[test]
-fn what_waits_for_a_room_names_it_by_its_id_whatever_is_called_so_by_then() {
+fn pending_work_addresses_room_by_id() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     client.handle(at(3), Input::Disconnected(conn, "gone".into()));
@@ -43,15 +43,16 @@ fn what_waits_for_a_room_names_it_by_its_id_whatever_is_called_so_by_then() {
     assert_eq!((&close.room, &send.to), (&said("Lobby"), &Target::Room(said("lobby"))));
 }
 
-/// A private group. Its id does not follow from its name.
+/// A private group, whose id is not derived from its name.
 const GROUP: RoomId = RoomId::new(77);
 
-/// A room that is called den.
+/// A room named den.
 fn den(id: RoomId) -> OpenedRoom {
     OpenedRoom { id, name: "den".into(), ..lobby() }
 }
 
-/// A client in the group whose server is gone; the next one knows another room of that name. What it is asked.
+/// A group member fails over to a server that knows a different room with that name. Also returns
+/// the client's requests.
 fn where_nobody_knows_the_group() -> (Client, Conn, Vec<Request>) {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 1, Ask::Open { room: "den".into(), last: 0, mode: Mode::Join });
@@ -66,7 +67,7 @@ fn where_nobody_knows_the_group() -> (Client, Conn, Vec<Request>) {
 }
 
 #[test]
-fn nothing_for_a_group_reaches_a_room_of_its_name_where_nobody_knows_the_group() {
+fn group_traffic_never_reaches_namesake_room() {
     let (mut client, conn, asked) = where_nobody_knows_the_group();
     let [Request::Attach(_), Request::Close(close), Request::Open(open)] = &asked[..] else {
         panic!("{asked:?}")
@@ -85,7 +86,7 @@ fn nothing_for_a_group_reaches_a_room_of_its_name_where_nobody_knows_the_group()
 }
 
 #[test]
-fn a_line_that_comes_again_names_its_room_as_each_server_takes_it() {
+fn resent_message_addresses_room_per_server_version() {
     let (mut client, mut conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     say(&mut client, 1, "hello");
@@ -101,7 +102,7 @@ fn a_line_that_comes_again_names_its_room_as_each_server_takes_it() {
 }
 
 #[test]
-fn a_line_for_a_room_that_is_not_open_goes_by_its_name_until_a_server_has_put_it_somewhere() {
+fn unopened_room_is_addressed_by_name_until_acknowledged() {
     for is_taken in [false, true] {
         let (mut client, conn) = attached();
         say(&mut client, 1, "hello");
@@ -117,7 +118,7 @@ fn a_line_for_a_room_that_is_not_open_goes_by_its_name_until_a_server_has_put_it
 }
 
 #[test]
-fn whoever_leaves_a_renamed_room_has_said_before_what_he_said_under_its_old_name() {
+fn leaving_renamed_room_waits_for_earlier_messages() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     say(&mut client, 1, "bye");
@@ -131,7 +132,7 @@ fn whoever_leaves_a_renamed_room_has_said_before_what_he_said_under_its_old_name
 }
 
 #[test]
-fn whoever_leaves_a_room_and_comes_back_has_said_before_what_he_said_before() {
+fn leave_and_rejoin_wait_for_earlier_messages() {
     let (mut client, conn) = attached();
     say(&mut client, 1, "good");
     say(&mut client, 2, "bye");
@@ -150,7 +151,7 @@ fn whoever_leaves_a_room_and_comes_back_has_said_before_what_he_said_before() {
 }
 
 #[test]
-fn what_is_said_in_one_room_holds_up_nobody_who_leaves_or_opens_another() {
+fn messages_do_not_delay_requests_for_other_rooms() {
     let (mut client, _) = attached();
     say(&mut client, 1, "bye");
     let (to, text, level) = (Target::Room("attic".into()), "hello".to_owned(), Level::Stored);
@@ -165,7 +166,7 @@ fn what_is_said_in_one_room_holds_up_nobody_who_leaves_or_opens_another() {
 }
 
 #[test]
-fn whoever_leaves_a_room_and_quits_at_once_has_left_it() {
+fn leave_is_sent_before_detach() {
     let (mut client, _) = attached();
     say(&mut client, 1, "bye");
     ask(&mut client, 2, 2, Ask::Close { room: "lobby".into(), mode: CloseMode::Leave });
@@ -176,7 +177,7 @@ fn whoever_leaves_a_room_and_quits_at_once_has_left_it() {
 }
 
 #[test]
-fn a_room_left_at_a_server_that_died_is_left() {
+fn leave_at_dead_server_takes_effect() {
     let left = |name: &str| {
         let (room, name, why) = (RoomId::public(name), name.to_owned(), ClosedWhy::Left);
         RoomClosed { room, name, why }
@@ -195,7 +196,7 @@ fn a_room_left_at_a_server_that_died_is_left() {
 }
 
 #[test]
-fn the_name_of_a_room_outlives_its_closing() {
+fn closed_room_keeps_its_name() {
     let (mut client, conn) = attached();
     let lobby = RoomId::public("lobby");
     open_lobby(&mut client, conn, vec![]);
@@ -206,7 +207,7 @@ fn the_name_of_a_room_outlives_its_closing() {
 }
 
 #[test]
-fn a_room_that_a_fail_over_cannot_open_again_is_closed() {
+fn room_that_cannot_be_reopened_is_closed() {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
     let conn = fail_over(&mut client, conn, welcome("s2"));
@@ -217,7 +218,7 @@ fn a_room_that_a_fail_over_cannot_open_again_is_closed() {
     assert_eq!(client.room_name(RoomId::public("lobby")), None);
 }
 
-/// A client that had the lobby open, and asks the next server to open it again.
+/// A client that had the lobby open and asks the next server to reopen it.
 fn opens_again() -> (Client, Conn, RoomOpened) {
     let (mut client, conn) = attached();
     open_lobby(&mut client, conn, vec![]);
@@ -228,7 +229,7 @@ fn opens_again() -> (Client, Conn, RoomOpened) {
 }
 
 #[test]
-fn a_room_that_a_slow_server_opens_again_after_a_fail_over_stays_open() {
+fn slowly_reopened_room_stays_open() {
     let (mut client, conn, opened) = opens_again();
     client.handle_timeout(at(20_000));
     client.handle(at(20_001), Input::Item(conn, Item::RoomOpened(opened)));
@@ -236,7 +237,7 @@ fn a_room_that_a_slow_server_opens_again_after_a_fail_over_stays_open() {
 }
 
 #[test]
-fn a_room_that_was_closed_while_a_server_opens_it_again_is_closed_there() {
+fn room_closed_during_reopen_is_closed_on_server() {
     let (mut client, conn, opened) = opens_again();
     ask(&mut client, 101, 5, Ask::Close { room: "lobby".into(), mode: CloseMode::Keep });
     let [Request::Close(close)] = &requests(&mut client)[..] else { panic!("not closed") };
@@ -248,7 +249,7 @@ fn a_room_that_was_closed_while_a_server_opens_it_again_is_closed_there() {
 }
 
 #[test]
-fn a_room_that_a_slow_server_opens_too_late_is_closed_unless_it_was_asked_for_again() {
+fn late_open_is_undone_unless_requested_again() {
     for is_asked_again in [false, true] {
         let (mut client, conn) = attached();
         let open = || Ask::Open { room: "lobby".into(), last: 10, mode: Mode::Watch };
@@ -268,7 +269,7 @@ fn a_room_that_a_slow_server_opens_too_late_is_closed_unless_it_was_asked_for_ag
 }
 
 #[test]
-fn a_room_joined_is_joined_again_where_it_is_not_known() {
+fn joined_room_is_rejoined_where_unknown() {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 1, Ask::Open { room: "lobby".into(), last: 5, mode: Mode::Join });
     let [Request::Open(open)] = &requests(&mut client)[..] else { panic!("no open") };
@@ -287,7 +288,7 @@ fn a_room_joined_is_joined_again_where_it_is_not_known() {
 }
 
 #[test]
-fn a_room_that_an_invitation_opened_is_joined_again_at_the_next_server() {
+fn room_opened_by_invitation_is_rejoined() {
     let modern = |name| Welcome { minor: FEATURES_SINCE, ..welcome(name) };
     let (mut client, conn) = attached();
     let conn = fail_over(&mut client, conn, modern("s2"));
@@ -306,7 +307,7 @@ fn a_room_that_an_invitation_opened_is_joined_again_at_the_next_server() {
 }
 
 #[test]
-fn a_server_that_knows_rooms_by_their_names_alone_is_asked_to_close_none_by_its_id() {
+fn older_server_is_not_asked_to_close_by_id() {
     let (mut client, conn) = attached();
     let rooms = vec![den(GROUP)];
     fail_over(&mut client, conn, Welcome { minor: FEATURES_SINCE, rooms, ..welcome("s2") });

@@ -1,4 +1,4 @@
-//! One session: how it begins and ends, the clock it learns, what its items teach the client.
+//! One session: its start and end, clock estimation and item handling.
 
 use super::*;
 use crate::chat::features::{Feature as _, Released};
@@ -7,7 +7,7 @@ use crate::types::rng::Rng;
 use crate::wire::session::{Asked, FEATURES_SINCE};
 
 #[test]
-fn the_servers_clock_is_taken_half_a_round_trip_on() {
+fn clock_estimate_adds_half_a_round_trip() {
     let mut tip = Tip::default();
     tip.learn(at(0), 1000, ms(101));
     assert_eq!(tip.clock_ms(at(0)), 1050);
@@ -15,7 +15,7 @@ fn the_servers_clock_is_taken_half_a_round_trip_on() {
 }
 
 #[test]
-fn an_id_follows_the_last_one_unless_that_came_of_a_mad_clock() {
+fn ids_increase_unless_last_came_from_wrong_clock() {
     let mut rng = Rng::new(1);
     let mut tip = Tip::default();
     tip.learn(at(0), CLOCK_MS, Duration::ZERO);
@@ -28,7 +28,7 @@ fn an_id_follows_the_last_one_unless_that_came_of_a_mad_clock() {
     assert_eq!(tip.next_mid(at(0), &mut rng), Mid::new(mid.bits() + 1), "a second ahead");
     last(&mut tip, 1001);
     assert_eq!(tip.next_mid(at(0), &mut rng).unix_ms(), CLOCK_MS, "more");
-    // All ids of a millisecond are used: the next one begins.
+    // When a millisecond's ids are exhausted, the next millisecond is used.
     let mid = Mid::new(last(&mut tip, 7).bits() | 0x3fff_ffff_ffff_ffff);
     tip.used(mid);
     let next = tip.next_mid(at(0), &mut rng);
@@ -36,7 +36,7 @@ fn an_id_follows_the_last_one_unless_that_came_of_a_mad_clock() {
 }
 
 #[test]
-fn a_goodbye_that_nobody_answers_ends_in_its_time() {
+fn unanswered_detach_times_out() {
     let (mut client, conn) = attached();
     client.handle(at(100), Input::Command(Command::Detach));
     drain(&mut client);
@@ -50,7 +50,7 @@ fn a_goodbye_that_nobody_answers_ends_in_its_time() {
 }
 
 #[test]
-fn a_server_that_stops_during_the_attach_is_left_without_a_word() {
+fn server_stopping_during_attach_is_left_silently() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -62,7 +62,7 @@ fn a_server_that_stops_during_the_attach_is_left_without_a_word() {
 }
 
 #[test]
-fn the_back_off_grows_with_short_sessions_and_a_long_one_begins_anew() {
+fn backoff_grows_with_short_sessions_and_resets_after_long_one() {
     let mut client = Client::new(Config { roam: Roam::Only("s1:1".into()), ..config() }, 1);
     let mut now = 0;
     let mut wait_after = |lasted: u64| {
@@ -85,7 +85,7 @@ fn the_back_off_grows_with_short_sessions_and_a_long_one_begins_anew() {
 }
 
 #[test]
-fn a_direct_line_teaches_whose_conversation_its_room_is() {
+fn direct_message_identifies_its_conversation() {
     let bob = AccountId::new(8);
     let room = RoomId::direct(ME, bob);
     let direct = |actor: AccountId, to: AccountId, mid: Mid| {
@@ -110,14 +110,14 @@ fn a_direct_line_teaches_whose_conversation_its_room_is() {
         let [Request::History(history)] = &requests(&mut client)[..] else { panic!("no page") };
         assert_eq!(read::<History>(history).of, Target::Account(bob), "said by {actor}");
     }
-    // A line in a room that reads like one teaches nothing.
+    // A room message that resembles a direct message identifies nothing.
     let (mut client, conn) = attached();
     client.handle(at(3), Input::Item(conn, shown(&line(2, 1, 5, ""))));
     let gap = Gap { room, since: Key::MIN, with: None };
     client.handle(at(4), Input::Item(conn, Item::Gap(gap)));
     assert_eq!(requests(&mut client), []);
 
-    // Whom a nick meant is known from one's own line before it is answered, and from nobody else's.
+    // Only the user's own message resolves a nick, even before its acknowledgement.
     for (actor, to, after) in
         [(ME, bob, Target::Account(bob)), (bob, ME, Target::Nick("bob".into()))]
     {
@@ -134,7 +134,7 @@ fn a_direct_line_teaches_whose_conversation_its_room_is() {
 }
 
 #[test]
-fn a_change_is_asked_for_again_under_the_name_it_had() {
+fn retried_change_keeps_its_id() {
     let modern = |name| Welcome { minor: FEATURES_SINCE, ..welcome(name) };
     let (mut client, conn) = attached();
     let conn = fail_over(&mut client, conn, modern("s2"));
@@ -151,7 +151,7 @@ fn a_change_is_asked_for_again_under_the_name_it_had() {
 }
 
 #[test]
-fn that_no_person_reads_along_is_said_to_every_server_before_the_attach() {
+fn unattended_is_sent_before_every_attach() {
     let mut client = Client::new(config(), 1).unattended();
     client.handle_timeout(at(0));
     for ms in [0, 100] {
@@ -165,7 +165,7 @@ fn that_no_person_reads_along_is_said_to_every_server_before_the_attach() {
 }
 
 #[test]
-fn an_invitation_is_shown_to_servers_until_there_is_an_account() {
+fn invitation_is_sent_until_account_exists() {
     let secret = Secret::of(&[5; 16]);
     let mut client = Client::new(config(), 1).invited(secret.clone());
     client.handle_timeout(at(0));
@@ -211,7 +211,7 @@ fn a_stopping_server_hands_over_without_an_error() {
 }
 
 #[test]
-fn a_goodbye_ends_once_answered_and_everything_open_is_told() {
+fn detach_ends_client_and_fails_pending_requests() {
     let (mut client, conn) = attached();
     ask(&mut client, 1, 5, Ask::Rooms);
     client.handle(at(2), Input::Command(Command::Detach));
@@ -227,7 +227,7 @@ fn a_goodbye_ends_once_answered_and_everything_open_is_told() {
 }
 
 #[test]
-fn whoever_is_far_away_waits_longer_for_the_answer_to_his_goodbye() {
+fn detach_timeout_grows_with_round_trip() {
     let (mut client, conn) = attached();
     client.handle_timeout(at(60_000));
     let [Output::Request(_, Request::Ping(ping))] = drain(&mut client)[..] else { panic!() };
@@ -255,7 +255,7 @@ fn a_foreign_token_ends_the_client_with_the_reason() {
 }
 
 #[test]
-fn what_an_older_connection_says_late_is_not_taken_for_the_new_one_s() {
+fn late_inputs_of_old_connection_are_ignored() {
     let (mut client, old) = attached();
     let new = fail_over(&mut client, old, welcome("s2"));
     drain(&mut client);
@@ -270,7 +270,7 @@ fn what_an_older_connection_says_late_is_not_taken_for_the_new_one_s() {
 }
 
 #[test]
-fn a_program_is_told_how_long_it_had_no_server() {
+fn outage_duration_is_reported() {
     let (mut client, conn) = attached();
     client.handle(at(100), Input::Disconnected(conn, "gone".into()));
     let (conn, _) = dialed(&mut client);

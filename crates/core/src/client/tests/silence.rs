@@ -1,9 +1,9 @@
-//! When a server is given up: silence, hints that it is dead, and a client that is late itself.
+//! When a client abandons a server: silence, kernel hints, and stalls of the client itself.
 
 use super::*;
 
 #[test]
-fn silence_is_pinged_and_after_two_seconds_given_up() {
+fn silent_server_is_pinged_then_left_after_two_seconds() {
     let (mut client, _) = attached();
     for ms in [500, 1000, 1500] {
         assert_eq!(client.next_deadline(), Some(at(ms)));
@@ -18,7 +18,7 @@ fn silence_is_pinged_and_after_two_seconds_given_up() {
 }
 
 #[test]
-fn a_client_that_stood_still_asks_before_it_gives_up() {
+fn stalled_client_pings_before_failing_over() {
     let (mut client, conn) = attached();
     client.handle_timeout(at(60_000));
     assert!(matches!(&drain(&mut client)[..], [Output::Request(_, Request::Ping(_))]));
@@ -26,7 +26,7 @@ fn a_client_that_stood_still_asks_before_it_gives_up() {
 }
 
 #[test]
-fn a_hint_is_believed_only_when_the_probe_goes_unanswered() {
+fn hint_needs_an_unanswered_probe() {
     let (mut client, conn) = attached();
     client.handle(at(10), Input::Hint(conn));
     let [Output::Request(_, Request::Ping(ping))] = drain(&mut client)[..] else { panic!() };
@@ -45,7 +45,7 @@ fn a_hint_is_believed_only_when_the_probe_goes_unanswered() {
 }
 
 #[test]
-fn a_hint_shortens_a_handshake_and_does_not_end_it() {
+fn hint_shortens_handshake_timeout() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -64,7 +64,7 @@ fn a_hint_shortens_a_handshake_and_does_not_end_it() {
 }
 
 #[test]
-fn a_hint_during_an_attach_is_a_probe_that_any_answer_disproves() {
+fn any_response_disproves_hint_during_attach() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, addr) = dialed(&mut client);
@@ -83,7 +83,7 @@ fn a_hint_during_an_attach_is_a_probe_that_any_answer_disproves() {
     assert_eq!(events(&mut client), [unreachable]);
 }
 
-/// A client attached to s1 whose first ping was answered after so long, at that moment.
+/// A client attached to s1, at the moment when its first ping is answered after `millis`.
 fn answered_after(millis: u64) -> (Client, Conn) {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
@@ -96,7 +96,7 @@ fn answered_after(millis: u64) -> (Client, Conn) {
 }
 
 #[test]
-fn a_probe_takes_at_least_two_round_trips_as_they_were_of_late() {
+fn probe_waits_two_smoothed_round_trips() {
     let (mut client, conn) = answered_after(80);
     client.handle_timeout(at(580));
     let request = pinged(&mut client).expect("a ping after half a second");
@@ -105,7 +105,7 @@ fn a_probe_takes_at_least_two_round_trips_as_they_were_of_late() {
     // Seven eighths of 80 ms and one of 160 ms: 90 ms.
     client.handle(at(750), Input::Hint(conn));
     assert_eq!(client.next_deadline(), Some(at(930)));
-    // Another hint gives no more time.
+    // Another hint does not extend the deadline.
     client.handle(at(760), Input::Hint(conn));
     assert_eq!(client.next_deadline(), Some(at(930)));
     client.handle_timeout(at(929));
@@ -115,7 +115,7 @@ fn a_probe_takes_at_least_two_round_trips_as_they_were_of_late() {
 }
 
 #[test]
-fn a_second_hint_or_one_about_another_connection_changes_no_deadline() {
+fn repeated_or_unrelated_hint_keeps_deadline() {
     let mut client = Client::new(config(), 1);
     client.handle_timeout(at(0));
     let (conn, _) = dialed(&mut client);
@@ -140,7 +140,7 @@ fn a_second_hint_or_one_about_another_connection_changes_no_deadline() {
 }
 
 #[test]
-fn a_client_that_stood_still_for_more_than_half_the_silence_asks_anew() {
+fn client_stalled_over_half_the_timeout_pings_again() {
     let (mut client, _) = answered_after(10);
     drain(&mut client);
     client.handle(at(1010), Input::Kept(0));
@@ -151,7 +151,7 @@ fn a_client_that_stood_still_for_more_than_half_the_silence_asks_anew() {
     assert!(client.server().is_some(), "the silence counts from there");
 }
 
-/// Turns of the machine every so many milliseconds; whether it is attached at their end.
+/// Runs the client every `every` milliseconds and returns whether it is still attached.
 fn turns(
     client: &mut Client,
     every: u64,
@@ -171,7 +171,7 @@ fn turns(
 }
 
 #[test]
-fn a_server_that_acknowledges_packets_lives_though_its_answers_are_late() {
+fn packet_acks_keep_slow_server_alive() {
     let (mut client, conn) = answered_after(0);
     let lives = || Some(Input::Acknowledged(conn));
     assert!(turns(&mut client, 100, 0, 29_900, lives));
@@ -179,7 +179,7 @@ fn a_server_that_acknowledges_packets_lives_though_its_answers_are_late() {
 }
 
 #[test]
-fn a_server_that_acknowledges_nothing_any_more_is_silent_two_seconds_later() {
+fn server_times_out_two_seconds_after_last_packet_ack() {
     let (mut client, conn) = answered_after(0);
     assert!(turns(&mut client, 100, 0, 3000, || Some(Input::Acknowledged(conn))));
     assert!(turns(&mut client, 100, 3000, 4900, || None));
@@ -187,14 +187,14 @@ fn a_server_that_acknowledges_nothing_any_more_is_silent_two_seconds_later() {
 }
 
 #[test]
-fn who_is_late_himself_does_not_blame_the_server_but_not_for_ever() {
+fn late_client_grants_bounded_grace() {
     let (mut client, _) = answered_after(0);
     assert!(turns(&mut client, 900, 0, 9000, || None), "each turn is some 400 ms late");
     assert!(!turns(&mut client, 900, 9000, 10_800, || None), "ten seconds are enough for anybody");
 }
 
 #[test]
-fn a_timer_that_is_a_moment_late_excuses_nobody() {
+fn timer_jitter_grants_no_grace() {
     let (mut client, _) = answered_after(0);
     let left = loop {
         let due = client.next_deadline().expect("it is attached") + ms(20);

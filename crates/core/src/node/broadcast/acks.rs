@@ -1,8 +1,7 @@
-//! What is durable: here, after each fsync, and elsewhere, by `Have`.
+//! Tracks durability: locally after each fsync, and on peers through `Have`.
 //!
-//! `replicated` counts disks of voters, never sockets or processes. A slot of the configuration
-//! counts once, by its newest disk; when that changes, what was counted for the old one is
-//! forgotten.
+//! Replication counts the disks of voters, never sockets or processes. Each server name counts
+//! once, by its newest disk. When that disk changes, the counts for the old one are discarded.
 
 use std::sync::Arc;
 
@@ -19,32 +18,33 @@ use crate::types::vector::Vector;
 use crate::wire::frame::{HAVES_MAX, Have, Haves};
 
 impl Broadcast {
-    /// Hands the next batch to the disk, if it is idle: while one fsync runs the next one gathers.
+    /// Hands the next batch to the disk if it is idle. The next batch accumulates while an fsync
+    /// runs.
     pub(super) fn start_write(&mut self, now: Now) {
         if let Some((token, batch)) = self.writing.start(now.time, &self.floors) {
             self.out.push_back(Output::Persist(token, batch));
         }
     }
 
-    /// The next write erases some of what is below these floors, after that identity. `None` begins a new sweep, once
-    /// the one before is over.
+    /// Makes the next write erase some messages below these retention cutoffs, resuming at `after`.
+    /// `None` starts a new sweep once the previous one is finished.
     pub fn sweep(&mut self, floors: Floors, after: SweepAfter) {
         self.writing.next.sweep = Some(after.or_else(|| erased_upto(&self.floors, &floors)));
         self.floors = floors;
     }
 
-    /// The next write erases some register writes that lost, after that one.
+    /// Makes the next write erase some superseded register writes, resuming at `after`.
     pub fn tidy(&mut self, after: Option<Key>) {
         let logs = self.logs.keys();
         let replicated = logs.map(|log| (*log, self.replicated_upto(*log))).collect();
         self.writing.next.tidy = Some(Tidy { after, replicated: Arc::new(replicated) });
     }
 
-    /// The batch is fsynced: it is announced, and given back to be shown.
+    /// Handles a completed fsync: schedules announcements and returns the batch for delivery.
     pub fn persisted(&mut self, now: Now, token: PersistToken) -> Option<Arc<Batch>> {
         let batch = self.writing.done(token)?;
         let durable = Arc::make_mut(&mut self.durable);
-        // Events of one log mostly stand together, and the last says it for all of them.
+        // Events of one log are usually adjacent, and the last one covers the others.
         for run in batch.entries.chunk_by(|one, next| one.log == next.log) {
             let Some(Entry { log, event, chain }) = run.last() else { continue };
             if let Some(state) = self.logs.get_mut(log) {
@@ -69,9 +69,10 @@ impl Broadcast {
         Some(batch)
     }
 
-    /// Tells the links what is durable. Each hears of its own log at once, and of the rest when its time has come, or a
-    /// little earlier if something goes to it in this tick anyway. With every frame would be too often: where much is
-    /// said that is one announcement for each event on each link, and in a mesh more bytes than the events themselves.
+    /// Announces durable events to peers. A peer hears about its own log immediately. Other logs
+    /// are announced when their timer expires, or slightly earlier if another frame goes to the
+    /// peer in this tick. Piggybacking on every frame would cost one announcement per event and
+    /// link under load, which in a mesh exceeds the size of the events.
     pub(super) fn announce(&mut self, now: Now) {
         let due = |at: Option<Time>| at.is_some_and(|at| at <= now.time);
         let mut telling: Vec<(LinkId, Vec<Log>)> = Vec::new();
@@ -109,7 +110,7 @@ impl Broadcast {
         }
     }
 
-    /// A server said that its disk holds more of a log.
+    /// Records that a server's disk holds more of a log.
     pub(super) fn count_disk(&mut self, server: ServerId, log: Log, upto: u64) {
         let held = self.disks.get(&server).and_then(|disk| disk.get(&log));
         if held.is_none_or(|held| *held < upto) {
@@ -117,7 +118,7 @@ impl Broadcast {
         }
     }
 
-    /// What a server's disk holds of a log, by its own word.
+    /// Sets how much of a log a server reports having on disk.
     pub(super) fn set_disk(&mut self, server: ServerId, log: Log, upto: u64) {
         let held = self.disks.entry(server).or_default().insert(log, upto);
         if held != Some(upto) {
@@ -125,7 +126,7 @@ impl Broadcast {
         }
     }
 
-    /// Whether the peer is, or becomes, the holder of its slot.
+    /// Checks that the peer is, or may become, the holder of its server name.
     ///
     /// # Errors
     /// The generation that fences it.
@@ -141,7 +142,7 @@ impl Broadcast {
         }
     }
 
-    /// Makes the peer the holder of its slot; a new holder starts with an empty disk.
+    /// Makes the peer the holder of its server name. A new holder starts with an empty disk.
     pub(super) fn hold_slot(&mut self, peer: &Peer) {
         let holder = SlotHolder {
             slot: peer.slot.clone(),
@@ -182,8 +183,9 @@ impl Broadcast {
         held.get(self.members.majority() - 1).copied().unwrap_or(0)
     }
 
-    /// How many events of a log are known to be on the disk of a slot's newest holder. A disk that was rolled back
-    /// counts for nothing, and so does a log that exists twice: others may hold other events under its numbers.
+    /// How many events of a log are known to be on the newest disk of the named server. A
+    /// rolled-back disk does not count, and neither does a forked log, since peers may hold
+    /// different events under its numbers.
     pub fn on_disk_of(&self, slot: &Slot, log: Log) -> u64 {
         if *slot == self.members.me {
             let counts = self.standing != Standing::RolledBack;
@@ -202,7 +204,7 @@ impl Broadcast {
     pub fn missing_on(&self, slot: &Slot, of: &Vector) -> u64 {
         let holder = self.slots.get(slot).map(|holder| holder.server);
         let disk = holder.and_then(|server| self.disks.get(&server));
-        // A disk that counts for nothing still has what it announced of this run.
+        // A rolled-back disk still has what it announced of this run.
         let rolled_back = holder.is_some_and(|server| self.rolled_back.contains(&server));
         count_missing(of, |log| match disk {
             _ if rolled_back && log != self.own => u64::MAX,
@@ -216,12 +218,12 @@ impl Broadcast {
         count_missing(of, |log| self.replicated_upto(log))
     }
 
-    /// Who holds each slot, as far as this server knows.
+    /// The holder of each server name, as far as this server knows.
     pub fn holders(&self) -> impl Iterator<Item = &SlotHolder> {
         self.slots.values()
     }
 
-    /// The minor version that a server spoke when it was last linked, in this run or one before.
+    /// The minor version that a server spoke when it was last linked, in this or an earlier run.
     pub(crate) fn spoke(&self, slot: &Slot) -> Option<u16> {
         self.slots.get(slot)?.minor
     }
@@ -235,7 +237,7 @@ impl Broadcast {
             .collect()
     }
 
-    /// Whether that log is known here, by whatever way.
+    /// Whether the log is known here from any source.
     pub fn knows(&self, log: Log) -> bool {
         self.logs.contains_key(&log)
     }
@@ -245,44 +247,44 @@ impl Broadcast {
         self.logs.get(&log).map_or(0, super::LogState::held)
     }
 
-    /// How many links have said what they hold.
+    /// How many peers have announced what they hold.
     pub fn links_told(&self) -> usize {
         self.links.values().filter(|link| link.told).count()
     }
 
-    /// Whether as many have as there are other servers.
+    /// Whether as many peers have announced as there are other servers.
     pub(crate) fn all_told(&self) -> bool {
         self.links_told() >= self.members.others().count()
     }
 
-    /// Everything that live links claim to hold and that can be had: a forked log is not fetched.
+    /// Everything that live peers claim to hold, except forked logs, which are not fetched.
     pub fn claimed(&self) -> Vector {
         let claimed = self.links.values().flat_map(|link| link.has.iter().map(|(l, u)| (*l, *u)));
         claimed.filter(|(log, _)| self.logs.get(log).is_none_or(|state| !state.forked)).collect()
     }
 
-    /// The furthest that live links claim of a log, if it can be had.
+    /// The most events of a log that a live peer claims to hold, or 0 if it is forked.
     pub fn claims(&self, log: Log) -> u64 {
         if self.is_forked(log) { 0 } else { self.most_held(log) }
     }
 
-    /// Whether two contents were seen under one name of that log.
+    /// Whether two different events were seen under one id in this log.
     pub fn is_forked(&self, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| state.forked)
     }
 
-    /// Whether two contents were seen under one name of any log: others hold what is not here.
+    /// Whether any log is forked, which means that peers hold events that this server does not.
     pub fn has_forks(&self) -> bool {
         self.logs.values().any(|state| state.forked)
     }
 
-    /// Whether another machine makes events under the names of this run: what this one would make
-    /// now reaches nobody.
+    /// Whether another host creates events under this run's origin. Events created here would then
+    /// reach nobody.
     pub fn runs_twice(&self) -> bool {
         self.is_forked(self.own) && !bug!(TwinWrites)
     }
 
-    /// Since when the disk has been writing what it writes now, if it does.
+    /// When the current disk write started, if one is in progress.
     pub fn saving_since(&self) -> Option<Time> {
         self.writing.under_way.as_ref().map(|_| self.writing.since)
     }
@@ -293,8 +295,9 @@ impl Broadcast {
     }
 }
 
-/// Where a sweep begins after floors have risen: behind the lowest old floor. All below it is erased, and nothing new
-/// was kept there. Otherwise each sweep would go through all that other rooms keep for ever.
+/// Where a sweep starts after cutoffs have advanced: after the lowest old cutoff. Everything below
+/// that is erased, and nothing new was stored there. Otherwise each sweep would scan all that other
+/// rooms retain forever.
 fn erased_upto(before: &Floors, now: &Floors) -> SweepAfter {
     let floor_before = |room: &RoomId| before.get(room).copied().unwrap_or(0);
     let risen = now.iter().map(|(room, ms)| (floor_before(room), *ms)).filter(|(old, ms)| old < ms);

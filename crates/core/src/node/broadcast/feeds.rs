@@ -1,12 +1,12 @@
-//! Who pushes a log to whom: everybody at first, then what receivers left.
+//! Decides who pushes a log to whom. Initially every peer pushes, and receivers prune the surplus.
 //!
-//! A link is *muted* when its other end told us to stop ([`Frame::Prune`], one direction only), and
-//! *pruned* when we told it. Every live link that is not pruned pushes to us by the rules, so
-//! counting them tells whether enough feeds are left without any traffic.
+//! A link is *muted* when the peer has told us to stop ([`Frame::Prune`], one direction only), and
+//! *pruned* when we have told the peer. Every live link that is not pruned pushes to us, so
+//! counting them shows whether enough feeds remain without any traffic.
 //!
-//! Modification from Plumtree: prune is one-directional (a symmetric prune plus the shorter-path
-//! swap lost feeds in more than a third of broadcasts of a model), happens at the second duplicate
-//! and not the first, and keeps the best feeds instead of the first.
+//! This differs from Plumtree in three ways. A prune is one-directional (in a model, a symmetric
+//! prune plus the shorter-path swap lost feeds in more than a third of broadcasts). It happens at
+//! the second duplicate instead of the first. It keeps the best feeds instead of the first ones.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,11 +24,12 @@ pub(super) struct Feeding {
     feeds: Vec<Feed>,
     /// Links we told to stop.
     pruned: BTreeSet<LinkId>,
-    /// Links that do not push it by the plan (see `plan.rs`), without having been told.
+    /// Links that do not push it according to the initial plan (see `plan.rs`), without having been
+    /// pruned.
     idle: BTreeSet<LinkId>,
     /// Links that told us to stop, or whose queue we dropped, or that do not expect it by the plan.
     muted: BTreeSet<LinkId>,
-    /// Superfluous copies: how many since when.
+    /// Per link, the number of duplicates and when counting started.
     duplicates: BTreeMap<LinkId, (u8, Time)>,
     /// When a link was last told to stop.
     pruned_at: BTreeMap<LinkId, Time>,
@@ -58,26 +59,26 @@ impl Feeding {
         self.idle.remove(&link);
     }
 
-    /// The other end does not push it until it is asked.
+    /// Records that the peer does not push the log until it is asked.
     pub(super) fn prune(&mut self, link: LinkId) {
         self.feeds.retain(|feed| feed.link != link);
         self.idle.remove(&link);
         self.pruned.insert(link);
     }
 
-    /// The other end does not expect it to be pushed.
+    /// Records that the peer does not expect the log to be pushed.
     pub(super) fn mute(&mut self, link: LinkId) {
         self.muted.insert(link);
     }
 
-    /// The other end is taken not to push it, unless it was seen to, or was told.
+    /// Assumes that the peer does not push the log, unless it was seen to or was pruned.
     pub(super) fn expect_nothing(&mut self, link: LinkId) {
         if !self.pruned.contains(&link) && self.feeds.iter().all(|feed| feed.link != link) {
             self.idle.insert(link);
         }
     }
 
-    /// Links that do not push it, told or not.
+    /// Links that do not push the log, whether pruned or idle.
     fn silent(&self) -> impl Iterator<Item = LinkId> {
         self.pruned.union(&self.idle).copied()
     }
@@ -105,15 +106,15 @@ impl Feeding {
     }
 }
 
-/// What `untimed.rs` asks for.
+/// Support for `untimed.rs`.
 #[cfg(any(test, feature = "models"))]
 impl Feeding {
     pub(super) fn is_pruned(&self, link: LinkId) -> bool {
         self.pruned.contains(&link)
     }
 
-    /// Keeps only which feed is older, and that a second duplicate came soon. After this, limits by the second hold
-    /// nothing back.
+    /// Reduces the times to the age order of feeds, and treats duplicates as recent. Time-based
+    /// limits then have no effect.
     pub(super) fn forget_time(&mut self) {
         let mut ages: Vec<Time> = self.feeds.iter().map(|feed| feed.since).collect();
         ages.sort();
@@ -127,15 +128,15 @@ impl Feeding {
         self.regraft_at = Time::from_micros(0);
     }
 
-    /// Where no feed is ever one too many, it does not matter which links are seen to push. A link that is gone should
-    /// not be listed, so it stays, to be found.
+    /// Forgets which links push, which is irrelevant when no feed is ever surplus. A link that is
+    /// gone should not be listed, so it is kept for the checker to find.
     pub(super) fn forget_feeds(&mut self, links: &BTreeMap<LinkId, super::Link>) {
         self.feeds.retain(|feed| !links.contains_key(&feed.link));
     }
 }
 
 impl Broadcast {
-    /// A link pushed events of a log, new ones or not: it is one of the feeds, or one too many.
+    /// Handles a push of new or duplicate events: the link is one of the feeds, or surplus.
     pub(super) fn feed(&mut self, now: Now, link: LinkId, log: Log, hops: u8) {
         let max = self.feeds.max();
         let (window, period) = (self.timing.prune_window, self.timing.prune_period);
@@ -187,7 +188,7 @@ impl Broadcast {
         self.send_control(worst.link, Frame::Prune(Logs { logs: vec![log] }));
     }
 
-    /// The other end has enough feeds of these logs.
+    /// Handles a peer's report that it has enough feeds of these logs.
     pub(super) fn on_prune(&mut self, link: LinkId, logs: &[Log]) {
         for log in logs {
             if let Some(state) = self.logs.get_mut(log) {
@@ -198,7 +199,7 @@ impl Broadcast {
         }
     }
 
-    /// A link is gone: its feeds are to be replaced, even if nothing is missing yet.
+    /// Replaces the feeds of a lost link, even if nothing is missing yet.
     pub(super) fn unfeed(&mut self, now: Now, link: LinkId) {
         let logs: Vec<Log> = self.logs.keys().copied().collect();
         for log in logs {
@@ -239,14 +240,14 @@ impl Broadcast {
         self.send_control(best, Frame::Want(want));
     }
 
-    /// Which of two links is the better one to ask for a log: alive, then direct, then near.
+    /// Ranks a link as a source of a log. Lower is better: alive, then direct, then near.
     pub(crate) fn rank(&self, id: LinkId, log: Log) -> (bool, bool, u64, LinkId) {
         self.links.get(&id).map_or((true, true, u64::MAX, id), |link| {
             (link.suspect, link.peer.origin != log.origin, link.rtt_micros, id)
         })
     }
 
-    /// The links' health changed: feeds that fell silent are replaced.
+    /// Replaces silent feeds after the health of links has changed.
     pub fn check_feeds(&mut self, now: Now) {
         let thinned: Vec<Log> = self
             .logs
@@ -259,8 +260,8 @@ impl Broadcast {
         }
     }
 
-    /// A link is too slow for what is pushed to it: forget the queue, push nothing more until it
-    /// asks, and tell it so. It pulls.
+    /// Applies backpressure to a slow link: drops its queue, stops pushing until it asks, and
+    /// notifies the peer, which then pulls.
     pub(super) fn overflow(&mut self, link: LinkId) {
         let Some(slow) = self.links.get_mut(&link) else { return };
         slow.live_queued = 0;
@@ -279,8 +280,8 @@ impl Broadcast {
         }
     }
 
-    /// The other end dropped what it had queued for us: it pushes a log again when we ask, and we
-    /// ask when we are near.
+    /// Handles a peer's report that it dropped its queue for us. It pushes a log again when we ask,
+    /// which we do once we have nearly caught up.
     pub(super) fn on_lagging(&mut self, link: LinkId) {
         for state in self.logs.values_mut() {
             state.feeding.prune(link);
@@ -290,7 +291,8 @@ impl Broadcast {
         }
     }
 
-    /// Sends a presence frame; here, so that every frame counts as a carrier for `Have`s.
+    /// Sends a presence frame. This goes through the broadcast layer so that `Have`s can be
+    /// piggybacked on it.
     pub fn send_presence(&mut self, links: Vec<LinkId>, frame: Frame) {
         for id in &links {
             if let Some(link) = self.links.get_mut(id) {

@@ -1,4 +1,4 @@
-//! One link to another server, and what is known of what that one holds.
+//! The state of a link to another server, including what that server is known to hold.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,44 +15,43 @@ use crate::types::vector::Vector;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Link {
     pub(super) peer: Peer,
-    /// What it holds, received or durable, as far as it told or pushed.
+    /// What the peer holds, durably or not, according to its announcements and pushes.
     pub(super) has: BTreeMap<Log, u64>,
-    /// Logs whose durable prefix grew since it was told.
+    /// Logs whose durable prefix has grown since the last announcement.
     pub(super) unannounced: BTreeSet<Log>,
-    /// When they are told at the latest.
+    /// The deadline for announcing them.
     pub(super) announce_at: Option<Time>,
-    /// From when on they are told along with anything else that goes to it.
+    /// From when they are piggybacked on any other frame to the peer.
     pub(super) ride_from: Time,
-    /// When it is told of its own log at the latest. It waits for that to answer its clients.
+    /// The deadline for acknowledging the peer's own log, which it needs to answer its clients.
     pub(super) ack_at: Option<Time>,
-    /// Logs that it wants pushed although nobody has told of them here.
+    /// Logs that the peer wants pushed but that are not known here yet.
     pub(super) early: BTreeSet<Log>,
-    /// Whether it ever dropped what it had queued for us.
+    /// Whether the peer has ever dropped its queue for us.
     pub(super) lagged: bool,
-    /// Whether something goes to it in this tick anyway, or must.
+    /// Whether a frame is sent, or must be sent, to the peer in this tick.
     pub(super) touched: bool,
-    /// Bytes of live frames that have not left yet.
+    /// Bytes of live frames that are still queued.
     pub(super) live_queued: usize,
     pub(super) serving: Serving,
-    /// Whether it is silent. If several links could serve, silent ones are asked last, and of the others the nearest
-    /// first.
+    /// Whether the peer is silent. Repair asks the nearest peers first and silent ones last.
     pub(super) suspect: bool,
     pub(super) rtt_micros: u64,
-    /// Whether it has said all that it holds.
+    /// Whether the peer has announced everything that it holds.
     pub(super) told: bool,
-    /// Whether it was told that its disk holds less than it announced.
+    /// Whether the peer was told that its disk holds less than it announced.
     pub(super) accused: bool,
-    /// What was held here when it was last asked whether it holds the same, and the hash of that.
+    /// The last digest sent to the peer, and the vector that it summarizes.
     pub(super) asked: Option<(u64, Arc<Vector>)>,
-    /// What it has told so far of all that its disk holds.
+    /// The parts of the peer's full vector received so far.
     pub(super) vector: BTreeMap<Log, u64>,
-    /// What it still has to prove that it has, if links lose frames.
+    /// What the peer still has to confirm, if links are lossy.
     #[cfg(any(test, feature = "models"))]
     pub(super) proof: Proof,
 }
 
 impl Link {
-    /// Whether its other end makes the events of that log.
+    /// Whether the peer is the origin of the log.
     pub(super) fn is_own(&self, log: Log) -> bool {
         self.peer.origin == log.origin
     }

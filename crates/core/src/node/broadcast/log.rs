@@ -1,4 +1,4 @@
-//! One log as this server holds it.
+//! The local state of one log.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -8,27 +8,28 @@ use super::repair::Repair;
 use crate::store::{Entry, LoadedLog};
 use crate::types::event::{CHAIN_START, Event};
 
-/// One log as this server holds it.
+/// The local state of one log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct LogState {
-    /// Number of the next event to apply; everything below is held.
+    /// The number of the next event to apply. All earlier events are held.
     pub(super) next: u64,
-    /// The chain at `next - 1`.
+    /// The hash chain at `next - 1`.
     pub(super) chain: u64,
-    /// Fsynced here.
+    /// How many events are fsynced here.
     pub(super) durable: u64,
-    /// The chain at `durable`.
+    /// The hash chain at `durable`.
     pub(super) durable_chain: u64,
-    /// The newest events, ending at `next - 1`.
+    /// A cache of the newest events, ending at `next - 1`.
     pub(super) tail: VecDeque<Entry>,
-    /// Events whose predecessors are missing, with the chain where a frame ended.
+    /// Out-of-order events. The last event of each frame has its chain value.
     pub(super) buffer: BTreeMap<u64, (Arc<Event>, Option<u64>)>,
     pub(super) buffer_bytes: usize,
     /// Who pushes it.
     pub(super) feeding: Feeding,
     /// What is missing.
     pub(super) repair: Repair,
-    /// Two contents were seen under one name: nothing of it is taken or given any more.
+    /// Whether two different events were seen under one id. A forked log is neither accepted nor
+    /// served.
     pub(super) forked: bool,
 }
 
@@ -49,7 +50,7 @@ impl LogState {
         }
     }
 
-    /// Events held (durable or not).
+    /// How many events are held, durably or not.
     pub(super) const fn held(&self) -> u64 {
         self.next - 1
     }
@@ -67,7 +68,7 @@ impl LogState {
         self.tail.get(at).map(|entry| entry.chain)
     }
 
-    /// Appends the next event; `tails_bytes` counts those in memory.
+    /// Appends the next event and updates `tails_bytes`, the total size of the caches.
     pub(super) fn take(&mut self, entry: Entry, tail_max: usize, tails_bytes: &mut usize) {
         self.chain = entry.chain;
         self.next += 1;

@@ -1,13 +1,18 @@
-//! Announcing over links that lose frames without a word and never go down ([`Links::Lossy`]).
+//! Announcements over links that lose frames silently and never go down ([`Links::Lossy`]).
 //!
-//! Any frame may get lost, so each one is accompanied by the whole `Have`: whichever arrives shows all that was missed
-//! before. A quiet link costs nothing: a `Have` travels alone only if it is news, after `have_tick`, and only to links
-//! that *owe a proof*, that is, have not shown to have what is here. A server that says something, and lacks some of
-//! it, is told again at once, with the events of this server's own log that it lacks. So a frame that crosses a healed
-//! cut in one direction mends the other one, too. It is also a sign that a cut is over, so a few of the links that were
-//! silent for longest are told as well. When nobody says anything any more, news goes alone, and now and then each
-//! server probes one of the links that owe a proof ([`PROBE_LINK`]). A server that says nothing for `suspect_after` may
-//! be cut off, and is probed every `ping_period`.
+//! Any frame may be lost, so each is accompanied by the full `Have`, and whichever arrives reveals
+//! everything missed before. An idle link costs nothing: a standalone `Have` is sent only if it has
+//! news, after `have_tick`, and only to peers that *owe a proof*, meaning that they have not
+//! confirmed what is held here.
+//!
+//! When a peer's frame shows that it lacks something, it immediately gets a new announcement and
+//! the missing events of this server's own log. A frame that crosses a healed partition in one
+//! direction thus repairs the other direction too. It also suggests that a partition has ended, so
+//! a few of the longest-silent peers are updated as well.
+//!
+//! When all traffic stops, news is sent standalone, and each server occasionally probes one peer
+//! that owes a proof ([`PROBE_LINK`]). A peer that is silent for `suspect_after` may be
+//! partitioned, and is probed every `ping_period`.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -19,60 +24,61 @@ use crate::types::id::LinkId;
 use crate::types::vector::Vector;
 use crate::wire::frame::{HAVES_MAX, Have, Haves};
 
-/// How many silent links are told when one shows that it lost something. Few, because it may have been one frame and no
-/// cut. Those tell others in turn.
+/// How many silent peers are updated when one peer turns out to have lost something. The number is
+/// small because it may have been a single frame and not a partition. Those peers update others in
+/// turn.
 const SIGNS_MAX: usize = 4;
 
-/// How long a server waits between two probes of links that owe a proof, for each link that it has. So all servers of a
-/// mesh together probe some four links a second, however many they are. One frame that gets through starts the rest.
+/// The interval between probes, multiplied by the number of links. A mesh of any size thus probes
+/// about four links a second. One frame that gets through triggers the rest.
 const PROBE_LINK: Duration = Duration::from_millis(250);
 
-/// If nothing came from anybody for `have_tick` divided by this, no frame will come soon that news could travel with.
+/// After a silence of `have_tick` divided by this, no frame is expected soon to piggyback news on.
 const QUIET_PART: u32 = 4;
 
-/// The most moments remembered at which own events became durable.
+/// The maximum number of recorded times at which own events became durable.
 const MARKS_MAX: usize = 16;
 
-/// What a link has yet to show that it has.
+/// What a peer has yet to confirm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Proof {
-    /// What was durable here at that time. Only when this is proven is more asked for, so a link that is always a
-    /// little behind proves enough.
+    /// What was durable here at the given time. More is required only once this is confirmed, so a
+    /// peer that always lags slightly still passes.
     owed: Option<(Time, Arc<Vector>)>,
     /// When anything was last sent to it.
     sent: Time,
-    /// Since when there is news for it that it was not told.
+    /// Since when there has been unannounced news for it.
     news: Option<Time>,
-    /// When it was last told again, with events of the own log.
+    /// When the announcement and own events were last resent.
     retold: Time,
-    /// Whether it is to be told again.
+    /// Whether a resend is due.
     again: bool,
 }
 
 impl Proof {
-    /// Since when a proof is owed, if that is too long for it to be on its way, and so is the last time it was told
-    /// again.
+    /// Since when a proof has been owed, if both that and the last resend are too old for a
+    /// response to be in flight.
     fn overdue(&self, now: Now, patience: Duration) -> Option<Time> {
         let (since, _) = self.owed.as_ref()?;
         let is_old = |at: Time| at + patience <= now.time;
         (is_old(*since) && is_old(self.retold) && !self.again).then_some(*since)
     }
 
-    /// When news is told though nothing goes there and nobody says anything.
+    /// When to announce news if there is no traffic in either direction.
     fn quiet_at(&self, heard: Time, quiet: Duration) -> Option<Time> {
         self.news.map(|since| since.max(heard) + quiet)
     }
 }
 
-/// What is remembered where links lose frames.
+/// The additional state for lossy links.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Losses {
     /// Whether links lose frames.
     pub(super) expected: bool,
     sent: Sent,
-    /// When anything last came from anybody.
+    /// When any frame last arrived.
     heard: Time,
-    /// When one of those who owe a proof may be probed.
+    /// When the next peer that owes a proof may be probed.
     probe_at: Time,
 }
 
@@ -83,7 +89,7 @@ impl Losses {
     }
 }
 
-/// What every link should have of the own log, if it says anything.
+/// How much of the own log every responsive peer should have.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 struct Sent {
     /// How much was durable when, the oldest first.
@@ -115,7 +121,7 @@ impl Link {
 }
 
 impl Broadcast {
-    /// A frame came: whatever it is, somebody is heard.
+    /// Handles a frame. Any frame counts as traffic.
     pub(super) fn take_lossy(
         &mut self,
         now: Now,
@@ -131,8 +137,8 @@ impl Broadcast {
         taken
     }
 
-    /// A `Have` came: it proves what it covers. What it should cover and does not got lost on the
-    /// way, so the other end is told again.
+    /// Handles a `Have`, which confirms what it covers. Anything else that it should cover was lost
+    /// and is resent.
     fn prove(&mut self, now: Now, id: LinkId) {
         let (own, patience) = (self.own, self.timing.want_retry_min);
         let sent = self.losses.sent.old(now, patience);
@@ -156,7 +162,7 @@ impl Broadcast {
         }
     }
 
-    /// Links that owe a proof for so long that it is not on its way, the longest first.
+    /// The links whose proof is overdue, oldest first.
     fn owing(&self, now: Now) -> Vec<LinkId> {
         let patience = self.timing.want_retry_min;
         let owing = |(id, link): (&LinkId, &Link)| Some((link.proof.overdue(now, patience)?, *id));
@@ -171,8 +177,8 @@ impl Broadcast {
         }
     }
 
-    /// Links that are told again get the events of this server's own log that they have not shown to have. Nobody else
-    /// surely has these, and nobody else sends the same ones.
+    /// Resends the unconfirmed events of the own log to the links that are due. No other server is
+    /// sure to have them or sends the same ones.
     fn send_own_again(&mut self, now: Now) {
         let (own, upto) = (self.own, self.durable.upto(self.own));
         let mut lacking = Vec::new();
@@ -187,8 +193,8 @@ impl Broadcast {
         lacking.into_iter().for_each(|id| self.pump(id));
     }
 
-    /// Tells all that is durable to the links that get something in this tick anyway, to those that
-    /// were told nothing of the news for long enough, and to those that are probed.
+    /// Announces everything durable to the peers that get a frame in this tick anyway, have waited
+    /// long enough for news, or are being probed.
     pub(super) fn announce_lossy(&mut self, now: Now) {
         self.send_own_again(now);
         let (heard, quiet) = (self.losses.heard, self.timing.have_tick / QUIET_PART);
@@ -226,7 +232,7 @@ impl Broadcast {
         }
     }
 
-    /// More is durable here: everybody owes a proof to have it too.
+    /// Records that more is durable here, which every peer must now confirm.
     pub(super) fn owe_proofs(&mut self, now: Now) {
         let (own, patience) = (self.durable.upto(self.own), self.timing.want_retry_min);
         self.losses.sent.old(now, patience);
@@ -239,7 +245,7 @@ impl Broadcast {
         }
     }
 
-    /// When there is something to say or to give up, if nothing comes.
+    /// The next deadline if no frame arrives.
     pub(super) fn lossy_deadline(&self) -> Option<Time> {
         if !self.is_lossy() {
             return None;
@@ -248,7 +254,7 @@ impl Broadcast {
         proofs.chain(self.probe_deadline()).chain(self.quiet_deadline()).min()
     }
 
-    /// When a link is not waited for any more, or probed again.
+    /// When a link becomes suspect or is probed again.
     fn proof_deadline(&self, link: &Link) -> Option<Time> {
         let (since, _) = link.proof.owed.as_ref()?;
         Some(match link.suspect {
@@ -257,13 +263,13 @@ impl Broadcast {
         })
     }
 
-    /// When news is told that has waited for another frame in vain.
+    /// When to announce news that found no frame to piggyback on.
     fn quiet_deadline(&self) -> Option<Time> {
         let quiet = self.timing.have_tick / QUIET_PART;
         self.links.values().filter_map(|link| link.proof.quiet_at(self.losses.heard, quiet)).min()
     }
 
-    /// When the link that owes a proof for the longest is probed.
+    /// When to probe the link whose proof is most overdue.
     fn probe_deadline(&self) -> Option<Time> {
         let patience = self.timing.want_retry_min;
         let of = |link: &Link| {
@@ -274,7 +280,7 @@ impl Broadcast {
         owing.map(|at| at.max(self.losses.probe_at))
     }
 
-    /// A server that owes a proof for too long is taken to be cut off.
+    /// Treats a peer whose proof is long overdue as partitioned.
     pub(super) fn check_proofs(&mut self, now: Now) {
         if self.probe_deadline().is_some_and(|at| at <= now.time) {
             if let Some(id) = self.owing(now).first() {

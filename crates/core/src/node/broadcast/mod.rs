@@ -1,31 +1,31 @@
-//! Reliable broadcast: every event of every log reaches every connected server, once.
+//! Reliable broadcast: every event of every log reaches every connected server exactly once.
 //!
-//! Textbook eager reliable broadcast (Cachin, Guerraoui, Rodrigues, algorithm 3.3: relay on first
-//! receipt) that the *receiver* prunes, per log, down to `feeds` feeding links (Plumtree, Leitao
-//! et al. 2007, with one tree for each origin as in Riak). What pushing misses is pulled: a
-//! durable prefix is announced by `Have`, asked for by `Want`, served from memory or disk by
-//! `Range`, retried for ever while a live link claims it.
+//! This is eager reliable broadcast (Cachin, Guerraoui, Rodrigues, algorithm 3.3: relay on first
+//! receipt), which the *receiver* prunes per log down to `feeds` links (Plumtree, Leitao et al.
+//! 2007, with one tree per origin as in Riak). Events that pushing misses are pulled: a durable
+//! prefix is announced by `Have`, requested by `Want` and served from memory or disk by `Range`.
+//! Requests are retried as long as a live peer claims the events.
 //!
-//! - `log.rs`: one log as this server holds it
-//! - `link.rs`: one link, and what the server at its other end holds
-//! - `receive.rs`: taking in events, each in its turn
-//! - `push.rs`: sending them on
+//! - `log.rs`: the local state of one log
+//! - `link.rs`: the state of one link, and what the peer holds
+//! - `receive.rs`: applying events in order
+//! - `push.rs`: forwarding them
 //! - `feeds.rs`: who pushes what to whom
-//! - `plan.rs`: who does so before anybody has asked for anything
-//! - `repair.rs`: what is missing, and asking for it
-//! - `serve.rs`: answering those who ask
-//! - `tails.rs`: what is in memory for that
-//! - `writing.rs`: what is on its way to the disk
-//! - `acks.rs`: what is durable, here and elsewhere
-//! - `standing.rs`: how much disks can be trusted
+//! - `plan.rs`: the initial assignment of feeds
+//! - `repair.rs`: detecting and requesting missing events
+//! - `serve.rs`: answering such requests
+//! - `cache.rs`: the cache of recent events
+//! - `write_queue.rs`: batches on their way to disk
+//! - `acks.rs`: what is durable, here and on peers
+//! - `disk_health.rs`: detecting disks that lost data
 //!
-//! Only with the feature `models`, which no released program has:
+//! These need the `models` feature, which no released program enables:
 //!
-//! - `lossy.rs`: the same over links that lose frames without a word
-//! - `simulated.rs`: what simulations look at
-//! - `untimed.rs`: the same without a clock, for model checkers
+//! - `lossy.rs`: announcements over links that lose frames silently
+//! - `inspect.rs`: accessors for simulations
+//! - `untimed.rs`: the protocol without a clock, for model checkers
 //!
-//! This module decides nothing about rooms or clients, and works without them.
+//! This module knows nothing about rooms or clients and works without them.
 
 mod acks;
 mod feeds;
@@ -71,17 +71,17 @@ use serve::Serving;
 pub use untimed::{Restarts, Spent, Timer};
 use writing::Writing;
 
-/// The most logs that a server knows: one for every process start in the cluster's life. A peer that names more is cut
-/// off.
+/// The maximum number of logs. There is one for every process start in the cluster's life. A peer
+/// that announces more is disconnected.
 pub const LOGS_MAX: usize = 1 << 20;
 
-/// Counters of what was done, for figures and the cost gates of the tests. Released programs count, too: that
-/// costs next to nothing, and a `cfg` at each of the ten places would be in the way of every reader.
+/// Counters for benchmarks and the tests' cost gates. Released programs count too, because it costs
+/// almost nothing and ten `cfg` attributes would clutter the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Counts {
     /// Copies of events pushed to links.
     pub payload_sends: u64,
-    /// Copies of events sent because somebody asked.
+    /// Copies of events sent on request.
     pub range_sends: u64,
     /// `Have` and `Vector` frames sent.
     pub have_frames: u64,
@@ -89,7 +89,7 @@ pub struct Counts {
     pub wants: u64,
     /// `Prune` frames sent.
     pub prunes: u64,
-    /// Pushed copies of events that were here already.
+    /// Pushed copies of events that were already held.
     pub duplicates: u64,
     /// Live queues dropped because a link was too slow.
     pub overflows: u64,
@@ -112,34 +112,34 @@ pub struct Broadcast {
     waiting: BTreeSet<Log>,
     /// What is fsynced here, log by log.
     durable: Arc<Vector>,
-    /// What other disks hold, by their own word.
+    /// What other disks hold, as announced by their servers.
     disks: BTreeMap<ServerId, BTreeMap<Log, u64>>,
     slots: BTreeMap<Slot, SlotHolder>,
-    /// How much this server's disk can be trusted.
+    /// The health of this server's disk.
     standing: Standing,
     /// Disks that hold less than they announced.
     rolled_back: BTreeSet<ServerId>,
-    /// What is below these is not kept.
+    /// The retention cutoffs.
     floors: Floors,
     pushing: Vec<Pushing>,
     writing: Writing,
     last_read: u64,
-    /// Which link a read of ours serves.
+    /// The link that each pending read serves.
     reads: BTreeMap<ReadToken, LinkId>,
     digest_at: Time,
-    /// Whether links lose frames, and what is remembered for that.
+    /// The state for lossy links.
     #[cfg(any(test, feature = "models"))]
     losses: Losses,
     buffers_bytes: usize,
     tails_bytes: usize,
-    /// Stamps of events applied since they were last taken.
+    /// The timestamps of events applied since the last `take_received`.
     received: Vec<Hlc>,
     counts: Counts,
     out: VecDeque<Output>,
 }
 
 impl Broadcast {
-    /// A server's broadcast layer, with what its disk holds.
+    /// Creates the broadcast layer from the state loaded from disk.
     pub fn new(config: &Config, loaded: &Loaded, seed: u64, now: Now) -> Self {
         let own = Log::of(config.me.origin);
         let mut logs: BTreeMap<_, _> =
@@ -192,8 +192,8 @@ impl Broadcast {
         broadcast
     }
 
-    /// Appends an event to the server's own log; it is pushed and written at the end of the tick.
-    /// The caller has stamped it: stamps rise strictly.
+    /// Appends an event to the server's own log. It is pushed and written at the end of the tick.
+    /// The caller assigns strictly increasing timestamps.
     pub fn append(&mut self, event: Event) -> Entry {
         let own = self.own;
         let Some(state) = self.logs.get_mut(&own) else {
@@ -214,7 +214,7 @@ impl Broadcast {
         self.logs.get(&self.own).map_or(1, |state| state.next)
     }
 
-    /// Whether links lose frames without a word: those of released programs do not.
+    /// Whether links lose frames silently. Those of released programs do not.
     const fn is_lossy(&self) -> bool {
         #[cfg(any(test, feature = "models"))]
         {
@@ -231,7 +231,7 @@ impl Broadcast {
         self.writing.bytes >= self.limits.unsaved_bytes
     }
 
-    /// A link is up: everything is pushed to it from now on, and both say what they hold.
+    /// Handles a new link: starts pushing to it and exchanges what both sides hold.
     pub fn link_up(&mut self, peer: Peer, link: LinkId) {
         self.hold_slot(&peer);
         let log = Log::of(peer.origin);
@@ -279,8 +279,8 @@ impl Broadcast {
         let Some(gone) = self.links.remove(&link) else { return };
         self.reads.retain(|_, of| *of != link);
         self.unfeed(now, link);
-        // The crash relay of lazy reliable broadcast (algorithm 3.2): what only the dead server
-        // pushed to us, the others learn of at once.
+        // The crash relay of lazy reliable broadcast (algorithm 3.2): immediately announce to the
+        // others what the dead server may have pushed only to us.
         let log = Log::of(gone.peer.origin);
         if self.durable.upto(log) > 0 {
             for other in self.links.values_mut() {
@@ -290,10 +290,10 @@ impl Broadcast {
         }
     }
 
-    /// A frame of the broadcast came. `Err` tells what the peer did wrong: it is to be cut off.
+    /// Handles a broadcast frame.
     ///
     /// # Errors
-    /// A breach of the protocol, in words.
+    /// A description of the peer's protocol violation. The peer must be disconnected.
     pub fn frame(&mut self, now: Now, link: LinkId, frame: Frame) -> Result<(), String> {
         if !self.links.contains_key(&link) {
             return Ok(()); // in flight when the link went down
@@ -353,7 +353,7 @@ impl Broadcast {
         self.writing.next.time = Some(time);
     }
 
-    /// The end of a tick: pushes what was applied, announces what is durable, starts a write.
+    /// Ends a tick: pushes applied events, announces durable ones and starts a write.
     pub fn flush(&mut self, now: Now) {
         for pushing in std::mem::take(&mut self.pushing) {
             self.push(&pushing);
@@ -373,7 +373,7 @@ impl Broadcast {
         }
     }
 
-    /// What the layer below the rooms knows of a link's health.
+    /// Updates a link's health and round-trip time.
     pub fn set_health(&mut self, link: LinkId, state: LinkState, rtt_micros: u64) {
         if let Some(link) = self.links.get_mut(&link) {
             link.suspect = state != LinkState::Up;
@@ -391,12 +391,12 @@ impl Broadcast {
         self.logs.iter().map(|(log, state)| (*log, state.held())).collect()
     }
 
-    /// Stamps of remote events applied since the last call.
+    /// The timestamps of remote events applied since the last call.
     pub fn take_received(&mut self) -> Vec<Hlc> {
         std::mem::take(&mut self.received)
     }
 
-    /// The next thing to do.
+    /// Returns the next output for the driver.
     pub fn poll_output(&mut self) -> Option<Output> {
         self.out.pop_front()
     }
@@ -445,7 +445,7 @@ impl Broadcast {
         }
     }
 
-    /// Panics if a rule of the broadcast is broken; the simulator calls it after every step.
+    /// Panics if an invariant is violated. The simulator calls this after every step.
     pub fn assert_invariants(&self) {
         let mut buffers = 0;
         for (log, state) in &self.logs {

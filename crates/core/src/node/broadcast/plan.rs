@@ -1,16 +1,16 @@
-//! Who pushes what in a full mesh before anybody has said anything.
+//! The initial assignment of feeds in a full mesh.
 //!
-//! Two floods of a log show its receivers whom to prune, and leave the log's own server as the feed of
-//! everybody, and for each feed beyond the first some other server. In a mesh that everybody knows
-//! ([`Start::Pruned`]) both ends of a link can tell that beforehand, and save the floods. The plan is an expectation,
-//! not a promise. A link that pushes against it is an ordinary feed. One that ought to push and does not is found by
-//! `Have` and replaced by `Want`, like any other feed.
+//! After two floods of a log, pruning leaves the log's own server as everyone's feed, plus one
+//! other server for each additional feed. In a known mesh ([`Start::Pruned`]) both ends of a link
+//! can compute this in advance and skip the floods. The plan is only an expectation. A link that
+//! pushes anyway is an ordinary feed. One that fails to push is detected by `Have` and replaced by
+//! `Want`, like any other feed.
 
 use super::Broadcast;
 use crate::config::Start;
 use crate::types::id::{LinkId, Log, Slot};
 
-/// Whether a log was there when the link of its server came up.
+/// Whether a log was already known when its server's link came up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Known {
     Before,
@@ -18,9 +18,9 @@ pub(super) enum Known {
 }
 
 impl Broadcast {
-    /// Whether server `from` pushes the logs of server `of` to server `to`, to begin with: its own to
-    /// everybody, and those of others to the servers before it in the configuration, as many as there
-    /// are feeds beyond one. Servers that are not in the configuration are not planned for.
+    /// Whether `from` initially pushes the logs of `of` to `to`. A server pushes its own logs to
+    /// everyone, and other logs to the servers before it in the configuration, one per additional
+    /// feed. Servers outside the configuration have no plan.
     fn is_planned(&self, of: &Slot, from: &Slot, to: &Slot) -> bool {
         let all = &self.members.all;
         let place = |slot: &Slot| all.iter().position(|server| server.name == *slot);
@@ -32,8 +32,8 @@ impl Broadcast {
         from == of || behind(from) - skipped < self.feeds.max()
     }
 
-    /// A link came up, and with it a log: mutes links to which the plan pushes nothing, and expects nothing from links
-    /// that the plan has not push.
+    /// Applies the plan to a new link and its log: mutes the links that the plan does not push to,
+    /// and marks as idle those that it does not receive from.
     pub(super) fn plan(&mut self, link: LinkId, known: Known) {
         if self.start == Start::Flooded {
             return;
@@ -42,11 +42,12 @@ impl Broadcast {
         let own = (self.own, self.members.me.clone());
         let linked = self.links.values().map(|l| (Log::of(l.peer.origin), l.peer.slot.clone()));
         let logs: Vec<(Log, Slot)> = linked.chain([own]).collect();
-        // The new link, and all logs of those who are linked.
+        // The new link, for the logs of all linked servers.
         for (log, of) in &logs {
             self.plan_one(*log, of, link, &peer.slot, Known::Now);
         }
-        // The new log, and all other links. A server that has asked for it already goes on getting it.
+        // The new log, for all other links. A server that has already requested it keeps receiving
+        // it.
         let others: Vec<(LinkId, Slot)> =
             self.links.iter().map(|(id, l)| (*id, l.peer.slot.clone())).collect();
         for (id, slot) in others.iter().filter(|(id, _)| *id != link) {

@@ -1,4 +1,4 @@
-//! Sending: new events to all links that may lack them, and what servers tell each other.
+//! Pushes new events to all peers that may lack them, and sends control frames.
 
 use std::sync::Arc;
 
@@ -94,7 +94,7 @@ impl Broadcast {
         });
     }
 
-    /// This many bytes of a class have left for the network.
+    /// Records that this many bytes of a class were written to the network.
     pub fn wrote(&mut self, link: LinkId, class: Class, bytes: usize) {
         let Some(link) = self.links.get_mut(&link) else { return };
         match class {
@@ -105,7 +105,7 @@ impl Broadcast {
     }
 }
 
-/// Cuts entries into pieces of at most `bytes_max`, at least one entry each.
+/// Splits entries into chunks of at most `bytes_max` bytes, with at least one entry each.
 pub(super) fn chunks(entries: &[Entry], bytes_max: usize) -> impl Iterator<Item = &[Entry]> {
     let mut rest = entries;
     std::iter::from_fn(move || {

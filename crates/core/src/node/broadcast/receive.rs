@@ -1,5 +1,5 @@
-//! Taking in what comes: each event of a log in its turn, and those that came too early once their predecessors are
-//! here. If a log turns out to have two contents, nothing more of it is taken or given.
+//! Applies each log's incoming events in order and buffers those that arrive early. A log that
+//! turns out to be forked is no longer accepted or served.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::types::id::{LinkId, Log, SEQ_MAX};
 use crate::types::time::Now;
 use crate::wire::frame::{Events, Frame, Logs, Range};
 
-/// Events of a frame on their way in.
+/// The events of one incoming frame.
 struct Chunk {
     base: u64,
     events: Vec<Arc<Event>>,
@@ -22,7 +22,7 @@ struct Chunk {
 }
 
 impl Broadcast {
-    /// New events that another server pushes.
+    /// Handles pushed events.
     pub(super) fn on_events(
         &mut self,
         now: Now,
@@ -37,7 +37,7 @@ impl Broadcast {
         Ok(())
     }
 
-    /// Events that were asked for.
+    /// Handles requested events.
     pub(super) fn on_range(&mut self, now: Now, link: LinkId, frame: Range) -> Result<(), String> {
         let Range { log, base, events, chain, done } = frame;
         let answer = match (done, events.is_empty()) {
@@ -48,14 +48,16 @@ impl Broadcast {
         if !events.is_empty() {
             let last = self.check(log, base, &events)?;
             self.link_has(link, log, last);
-            // A repaired event goes on to those who still lack it, as if pushed from afar.
+            // A repaired event is forwarded to peers that still lack it, with the maximum hop
+            // count.
             self.receive(now, link, log, Chunk { base, events, chain, hops: u8::MAX });
         }
         self.on_range_answer(now, link, log, answer);
         Ok(())
     }
 
-    /// Whether the events of a frame can be events `base..` of a log; the number of the last.
+    /// Validates a frame's events as events `base..` of a log and returns the number of the last
+    /// one.
     fn check(&mut self, log: Log, base: u64, events: &[Arc<Event>]) -> Result<u64, String> {
         let last = base.saturating_sub(1).saturating_add(events.len() as u64);
         if base == 0 || events.is_empty() || last > SEQ_MAX {
@@ -74,7 +76,7 @@ impl Broadcast {
         Ok(last)
     }
 
-    /// Makes the state of a log that was not known; false if there are too many.
+    /// Creates the state of a log if it is new. Returns false if there are too many logs.
     pub(super) fn ensure_log(&mut self, log: Log) -> bool {
         if self.logs.contains_key(&log) {
             return true;
@@ -83,15 +85,15 @@ impl Broadcast {
             return false;
         }
         let mut state = LogState::new(None);
-        // Whoever dropped its queue may have dropped the first of this log with it, and not push it
-        // until it is asked.
+        // A peer that dropped its queue may have dropped the start of this log, and will not push
+        // it until asked.
         let lagged = self.links.iter().filter(|(_, link)| link.lagged);
         lagged.for_each(|(id, _)| state.feeding.prune(*id));
         self.logs.insert(log, state);
         true
     }
 
-    /// Applies what is new of a chunk, or keeps it until its predecessors come.
+    /// Applies the new events of a chunk, or buffers them until their predecessors arrive.
     fn receive(&mut self, now: Now, link: LinkId, log: Log, chunk: Chunk) {
         let full = self.is_full();
         let Some(state) = self.logs.get_mut(&log) else { return };
@@ -138,7 +140,7 @@ impl Broadcast {
         self.progressed(now, log);
     }
 
-    /// Takes in the next event of a log.
+    /// Applies the next event of a log.
     fn apply(&mut self, entry: Entry, hops: u8, from: LinkId) {
         let log = entry.log;
         let Some(state) = self.logs.get_mut(&log) else { return };
@@ -149,8 +151,7 @@ impl Broadcast {
         self.push_later(log, entry, hops, Some(from));
     }
 
-    /// Keeps events that came before their predecessors; full buffers drop them, and they are
-    /// asked for later.
+    /// Buffers out-of-order events. If the buffers are full, they are dropped and requested later.
     fn buffer(&mut self, now: Now, link: LinkId, log: Log, chunk: Chunk) {
         let Some(state) = self.logs.get_mut(&log) else { return };
         let last = chunk.base + chunk.events.len() as u64 - 1;
@@ -163,7 +164,7 @@ impl Broadcast {
                 break;
             }
             let chain = (seq == last).then_some(chunk.chain);
-            // What two peers say under one number need not be the same, nor of one length.
+            // Two peers may send different events, of different sizes, under one number.
             let other =
                 state.buffer.insert(seq, (event, chain)).map_or(0, |(event, _)| event.cost());
             state.buffer_bytes = state.buffer_bytes + cost - other;
@@ -196,8 +197,8 @@ impl Broadcast {
         }
     }
 
-    /// Two contents under one name: the same run of a server exists twice (a cloned machine), or
-    /// somebody's bits rotted. The log is neither taken nor given until an operator decides.
+    /// Marks a log as forked: two different events have one id, because a host was cloned or data
+    /// was corrupted. The log is neither accepted nor served until an operator intervenes.
     pub(super) fn fork(&mut self, log: Log, link: LinkId) {
         let Some(state) = self.logs.get_mut(&log) else { return };
         if state.forked || bug!(ForkIgnored) {
@@ -225,7 +226,7 @@ impl Broadcast {
             )
         };
         self.out.push_back(Output::Log(Severity::Error, what));
-        // Whoever makes its events need not have seen the others.
+        // The log's origin may not have seen the conflicting events.
         let makers = self.links.iter().filter(|(_, link)| link.peer.origin == log.origin);
         for maker in makers.map(|(id, _)| *id).collect::<Vec<_>>() {
             self.send_control(maker, Frame::Forked(Logs { logs: vec![log] }));

@@ -1,9 +1,9 @@
-//! What is missing, and asking for it: never give up, never forget.
+//! Detects missing events and requests them until they arrive.
 //!
-//! Announced events that no push brought within `ihave_timeout`, and holes before pushed ones after
-//! `gap_delay`, are asked for with `Want`, one request a log at a time. An unanswered request goes
-//! to another link after the round trip of the one that was asked and 100 ms more, doubling to 2 s, for
-//! as long as any live link claims the events.
+//! A `Want` is sent for announced events that no push delivered within `ihave_timeout`, and for
+//! holes before pushed events after `gap_delay`. There is one request per log at a time. An
+//! unanswered request goes to another link after the first link's round trip plus 100 ms, doubling
+//! up to 2 s, as long as any live peer claims the events.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ pub(super) struct Repair {
     announced: Option<(Time, u64)>,
     /// When to ask for a hole.
     hole: Option<(Time, LinkId)>,
-    /// What was asked of whom, until when that counts.
+    /// The outstanding request.
     asked: Option<Asked>,
 }
 
@@ -34,18 +34,19 @@ struct Asked {
     backoff: Duration,
 }
 
-/// What a `Range` was.
+/// How a `Range` relates to the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Answer {
-    /// More of it follows.
+    /// More follows.
     Piece,
     /// The last of a window.
     Done,
-    /// Nothing: it cannot serve what it claimed.
+    /// It is empty: the peer cannot serve what it claimed.
     Nothing,
 }
 
-/// Whether a peer told what grew, or all it holds. In that case it is the truth, even if it is less than before.
+/// Whether a peer announced only what grew, or everything that it holds. A full announcement is
+/// authoritative even if it is less than before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Told {
     Growth,
@@ -53,7 +54,7 @@ pub(super) enum Told {
 }
 
 impl Repair {
-    /// All that is armed is due then. How long it has waited so far is forgotten.
+    /// Sets all armed timers to `then` and resets the backoff.
     #[cfg(any(test, feature = "models"))]
     pub(super) fn set_deadlines(&mut self, then: Time) {
         self.announced = self.announced.map(|(_, target)| (then, target));
@@ -66,7 +67,7 @@ impl Repair {
     }
 
     pub(super) fn deadline(&self) -> Option<Time> {
-        // While an answer is awaited, the other reasons wait for it too.
+        // While a request is outstanding, the other timers wait for it.
         match self.asked {
             Some(asked) => Some(asked.until),
             None => {
@@ -79,7 +80,7 @@ impl Repair {
 }
 
 impl Broadcast {
-    /// A peer said what it holds durably.
+    /// Handles a peer's announcement of what it holds durably.
     pub(super) fn on_haves(
         &mut self,
         now: Now,
@@ -115,7 +116,8 @@ impl Broadcast {
                 self.fork(have.log, link);
                 continue;
             }
-            // What a new link holds is asked for at once; what a live one announces is on its way.
+            // Request what a new peer holds immediately. Incrementally announced events are
+            // probably in flight.
             let delay = match told {
                 Told::Growth => self.timing.ihave_timeout,
                 Told::Whole => Duration::ZERO,
@@ -147,8 +149,8 @@ impl Broadcast {
     pub(super) fn on_digest(&mut self, link: LinkId, hash: u64) {
         let now = self.digest().hash;
         let Some(from) = self.links.get_mut(&link) else { return };
-        // Equal hashes say as much as the whole vector: its disk holds what ours does, or did when
-        // it was asked.
+        // Equal hashes are as good as the full vector: the peer's disk holds what ours does, or did
+        // when we sent the digest.
         let asked = from.asked.take_if(|(asked, _)| *asked == hash).map(|(_, vector)| vector);
         let held = if hash == now { Some(self.durable.clone()) } else { asked };
         let Some(held) = held else {
@@ -156,14 +158,14 @@ impl Broadcast {
             return;
         };
         held.iter().for_each(|(log, upto)| from.raise_has(log, upto));
-        // The other end must hear it too, once, though neither sends its vector.
+        // The peer must learn this too, once, although neither side sends its vector.
         let first = !from.told;
         let held: BTreeMap<Log, u64> = held.iter().collect();
         let server = from.peer.server;
         let more = |(log, upto): (&Log, &u64)| held.get(log).is_none_or(|held| held < upto);
         if self.disks.get(&server).is_some_and(|disk| disk.iter().any(more)) {
-            // It announced more: the hash may be of a moment before that. Only the vector can accuse
-            // it, and another hash brings that.
+            // The peer announced more, so the hash may be older than that. Only the full vector can
+            // prove a rollback, and a mismatching hash makes the peer send it.
             self.send_control(link, Frame::Digest(Digest { hash: !hash }));
             return;
         }
@@ -173,7 +175,7 @@ impl Broadcast {
         }
     }
 
-    /// An event came whose predecessor is missing.
+    /// Records that an event arrived whose predecessor is missing.
     pub(super) fn hole(&mut self, now: Now, link: LinkId, log: Log) {
         let at = now.time + self.timing.gap_delay;
         let Some(state) = self.logs.get_mut(&log) else { return };
@@ -183,7 +185,7 @@ impl Broadcast {
         self.waiting.insert(log);
     }
 
-    /// An event was dropped because the disk is behind.
+    /// Records that an event was dropped because the disk is behind.
     pub(super) fn missing_later(&mut self, now: Now, log: Log) {
         let at = now.time + self.timing.want_retry_min;
         let Some(state) = self.logs.get_mut(&log) else { return };
@@ -193,7 +195,7 @@ impl Broadcast {
         self.waiting.insert(log);
     }
 
-    /// Events of the log were applied: what they filled is not missing any more.
+    /// Updates the repair state after events of the log were applied.
     pub(super) fn progressed(&mut self, now: Now, log: Log) {
         let timeout = self.timing.ihave_timeout;
         let most = self.most_held(log);
@@ -205,7 +207,7 @@ impl Broadcast {
         }
         if state.repair.hole.is_some() && state.buffer.is_empty() {
             state.repair.hole = None;
-            // What did not fit into the buffer is not in it, and perhaps nobody announces it again.
+            // Events that did not fit in the buffer may never be announced again.
             if most >= next {
                 state.repair.announced.get_or_insert((now.time + timeout, most));
             }
@@ -231,7 +233,7 @@ impl Broadcast {
         self.links.values().map(|link| link.has(log)).max().unwrap_or(0)
     }
 
-    /// A timer of the log is due: ask for what is missing.
+    /// Handles a log's repair timer by requesting what is missing.
     pub(super) fn repair(&mut self, now: Now, log: Log) {
         let (most, full) = (self.most_held(log), self.is_full());
         let Some(state) = self.logs.get_mut(&log) else { return };
@@ -243,12 +245,13 @@ impl Broadcast {
             return;
         }
         if most < state.next {
-            // Nobody alive claims it: a new link or `Have` will start again.
+            // No live peer claims it. A new link or `Have` restarts the repair.
             self.note_timers(log);
             return;
         }
         if full {
-            // What came would be dropped. A disk may be full for days, and others pay for what they send.
+            // The response would be dropped. A disk may stay full for days, and peers pay for what
+            // they send.
             self.missing_later(now, log);
             return;
         }
@@ -256,7 +259,7 @@ impl Broadcast {
         let mut able: Vec<LinkId> =
             self.links.iter().filter(|(_, l)| l.has(log) >= next).map(|(id, _)| *id).collect();
         able.sort_by_key(|id| self.rank(*id, log));
-        // A hole is asked of the link that showed it; a request that failed goes elsewhere.
+        // Request a hole from the link that revealed it, and retry a failed request elsewhere.
         let best = able.first().copied();
         let link = match (last, hole) {
             (Some(asked), _) => able.iter().find(|id| **id != asked.link).copied().or(best),
@@ -292,14 +295,14 @@ impl Broadcast {
         self.waiting.insert(log);
     }
 
-    /// How long an answer of that link takes at least. If another link were asked before that, the same would come
-    /// twice. A measured time out of all reason delays repair no further.
+    /// The minimum response time of a link. Asking another link sooner would cause duplicates. It
+    /// is capped so that an absurd measurement does not delay repair.
     fn round_trip(&self, link: LinkId) -> Duration {
         let micros = self.links.get(&link).map_or(0, |link| link.rtt_micros);
         Duration::from_micros(micros).min(self.timing.want_retry_max)
     }
 
-    /// A piece of an answer came.
+    /// Handles a part of the response to a `Want`.
     pub(super) fn on_range_answer(&mut self, now: Now, link: LinkId, log: Log, answer: Answer) {
         let most = self.most_held(log);
         let retry = self.timing.want_retry_min;
@@ -315,10 +318,10 @@ impl Broadcast {
         let has = self.links.get(&link).map_or(0, |l| l.has(log));
         let full = self.is_full();
         if has >= next && !full && answer == Answer::Done {
-            // It has more: the next window, from the same one.
+            // The peer has more, so request the next window from it.
             self.ask(now, log, link, retry);
         } else if most >= next {
-            // Others have more, it gave nothing, or the disk must catch up first.
+            // Other peers have more, this one sent nothing, or the disk must catch up first.
             if let Some(state) = self.logs.get_mut(&log) {
                 state.repair.asked = Some(Asked { until: now.time + retry, ..asked });
             }
@@ -328,7 +331,7 @@ impl Broadcast {
         self.note_timers(log);
     }
 
-    /// A link is gone: what was asked of it is asked of another.
+    /// Redirects the requests of a lost link to another one.
     pub(super) fn reask(&mut self, now: Now, log: Log, link: LinkId) {
         let Some(state) = self.logs.get_mut(&log) else { return };
         if state.repair.asked.is_some_and(|asked| asked.link == link) {
@@ -345,7 +348,7 @@ impl Broadcast {
         self.sum_claimed(|log, upto| self.unsaved_of(log, upto))
     }
 
-    /// Events that live links hold and that have not come here yet.
+    /// The number of events that live peers hold and that have not arrived yet.
     pub fn missing(&self) -> u64 {
         self.sum_claimed(|log, upto| self.lacking(log, upto))
     }
@@ -376,7 +379,7 @@ impl Broadcast {
         self.behind_by(log, upto, |state| state.durable)
     }
 
-    /// What a fork leaves out is not waited for.
+    /// Forked logs are not waited for.
     fn behind_by(&self, log: Log, upto: u64, of: impl Fn(&LogState) -> u64) -> u64 {
         let held = self.logs.get(&log).filter(|state| !state.forked);
         held.map_or(0, |state| upto.saturating_sub(of(state)))

@@ -1,8 +1,8 @@
-//! Answering `Want`: from memory if it is recent, else from the disk, so that it cannot miss a
-//! cache (iroh and corrosion drop a graft whose payload has left theirs).
+//! Answers `Want` from memory for recent events and from disk otherwise, so a cache miss cannot
+//! lose a request (iroh and corrosion drop a graft whose payload has left their cache).
 //!
-//! Each link gets one answer at a time, of up to a window of bytes. Its other requests wait in a queue of one entry for
-//! each log. Nothing is sent to it while a window of bytes waits for the network.
+//! Each link gets one response at a time, of up to one window of bytes. Its other requests wait in
+//! a queue with one entry per log. Nothing is sent while a full window is waiting for the network.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -14,19 +14,19 @@ use crate::store::{Query, Rows};
 use crate::types::id::{LinkId, Log, ReadToken};
 use crate::wire::frame::{Class, EVENTS_BYTES_MAX, Push, Range, Want};
 
-/// The most logs that one link may want pushed before anybody has told of them here: as many as a mesh has servers. If
-/// there are more, their pushing is asked for again when they are announced.
+/// The maximum number of unknown logs that one link may ask to have pushed: as many as a mesh has
+/// servers. Further logs are requested again once they are announced.
 const EARLY_MAX: usize = 1024;
-/// The most bytes of events taken from the disk or from memory in one go, for several frames.
+/// The maximum bytes of events read from disk or memory at once, for several frames.
 const READ_BYTES_MAX: usize = 256 * 1024;
 
-/// What one link asked for.
+/// The requests of one link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(super) struct Serving {
-    /// Asked and not answered: from, to.
+    /// Unanswered requests, as `(from, to)`.
     pub(super) queue: BTreeMap<Log, (u64, u64)>,
     active: Option<Active>,
-    /// Bytes of ranges that have not left yet.
+    /// Bytes of ranges that are still queued.
     queued: usize,
 }
 
@@ -52,8 +52,8 @@ impl Broadcast {
             return Err("a request for event 0; events are numbered from 1".into());
         }
         let Some(state) = self.logs.get_mut(&log) else {
-            // Either an earlier run of this server claimed to have the log, or the asker was linked to the server that
-            // writes it earlier than this one.
+            // Either an earlier run of this server claimed the log, or the peer linked to the log's
+            // origin before this server did.
             let asker = self.links.get_mut(&link).filter(|asker| asker.early.len() < EARLY_MAX);
             if let Some(asker) = asker.filter(|_| push == Push::Start) {
                 asker.early.insert(log);
@@ -74,7 +74,7 @@ impl Broadcast {
         Ok(())
     }
 
-    /// Goes on answering every link that has room.
+    /// Continues serving every link whose window has room.
     pub(super) fn pump_all(&mut self) {
         let asking: Vec<LinkId> = self
             .links
@@ -144,7 +144,7 @@ impl Broadcast {
         self.out.push_back(Output::Read(token, Query::Events { log, from, to, bytes_max }));
     }
 
-    /// A read of the broadcast's is done.
+    /// Handles a completed read of the broadcast layer.
     pub fn read_done(&mut self, token: ReadToken, rows: Rows) {
         let Some(id) = self.reads.remove(&token) else { return };
         let Some(link) = self.links.get_mut(&id) else { return };
@@ -169,7 +169,7 @@ impl Broadcast {
         self.pump(id);
     }
 
-    /// Sends what was found of the answer, a frame for each piece; an empty one ends it.
+    /// Sends the entries found, one frame per chunk. An empty frame ends the response.
     fn range(&mut self, id: LinkId, mut active: Active, entries: &[Entry]) {
         let window = self.limits.range_window_bytes;
         let mut pieces = chunks(entries, EVENTS_BYTES_MAX);

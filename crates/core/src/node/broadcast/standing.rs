@@ -1,10 +1,10 @@
-//! How much the disks of others, and this one, can be trusted.
+//! Tracks the health of this server's disk and its peers' disks.
 //!
-//! A disk that once announced an event holds it for ever: `replicated` rests on that. So a whole
-//! vector below what its disk announced before shows a disk that was rolled back to an older state,
-//! or a copy of one. It is told so, says so in every hello from then on, goes on replicating, and
-//! counts for nothing until it comes back as a new server. A disk that lost something and *knows*
-//! it (damage was cut out of it) says that first, and is counted anew by its vector.
+//! Replication relies on a disk keeping every event that it has announced. A full vector below
+//! earlier announcements therefore reveals a disk that was rolled back, or a copy of an older
+//! state. Its server is notified and reports this in every later `Hello`. It keeps replicating but
+//! does not count towards a quorum until it returns as a new server. A disk that *knows* that it
+//! lost data (because damage was removed) reports that first, and is recounted from its vector.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::types::id::{LinkId, Log, ServerId};
 use crate::wire::frame::{Digest, HAVES_MAX, Have, Haves, RolledBack};
 
 impl Broadcast {
-    /// All that is on the disk, by log, with the chains.
+    /// Everything on disk, by log, with the chain values.
     fn on_disk(&self) -> impl Iterator<Item = Have> + '_ {
         self.durable.iter().filter_map(|(log, upto)| {
             let chain = self.logs.get(&log)?.durable_chain;
@@ -23,12 +23,12 @@ impl Broadcast {
         })
     }
 
-    /// A hash of it.
+    /// A hash of everything on disk.
     pub fn digest(&self) -> Digest {
         Digest::of(self.on_disk())
     }
 
-    /// Tells all that is on the disk. The receiver knows the end by a frame that is not full.
+    /// Sends the full vector. A frame that is not full marks the end.
     pub(super) fn send_vector(&mut self, link: LinkId) {
         let haves: Vec<Have> = self.on_disk().collect();
         let full = haves.len() / HAVES_MAX;
@@ -39,7 +39,7 @@ impl Broadcast {
         }
     }
 
-    /// A piece of all that a disk holds; the last one is not full.
+    /// Collects a part of a peer's full vector. The last part is not full.
     pub(super) fn gather_vector(&mut self, link: LinkId, haves: &[Have]) {
         let Some(from) = self.links.get_mut(&link) else { return };
         from.vector.extend(haves.iter().map(|have| (have.log, have.upto)));
@@ -49,7 +49,7 @@ impl Broadcast {
         }
     }
 
-    /// A server told all that its disk holds: what was counted for it must be there.
+    /// Checks a peer's full vector against what was counted for its disk.
     pub(super) fn recount(&mut self, link: LinkId, vector: &BTreeMap<Log, u64>) {
         let Some(from) = self.links.get_mut(&link) else { return };
         from.told = true;
@@ -77,8 +77,8 @@ impl Broadcast {
         }
     }
 
-    /// A disk holds all that it announced, and its hello knows of no accusation. So the one that was accused was a copy
-    /// of it, and is gone.
+    /// Counts a disk again that holds everything it announced and whose `Hello` reports no
+    /// rollback. The disk that held less was a copy of it, and is gone.
     fn acquit(&mut self, link: LinkId) {
         let Some(from) = self.links.get(&link).filter(|link| !link.accused) else { return };
         let peer = &from.peer;
@@ -93,7 +93,7 @@ impl Broadcast {
         self.out.push_back(Output::Log(Severity::Info, what));
     }
 
-    /// Its hello says so: another server found it out.
+    /// Handles a `Hello` that reports a rollback, which another server detected.
     pub(super) fn says_rolled_back(&mut self, peer: &Peer) {
         if self.rolled_back.insert(peer.server) {
             self.out.push_back(Output::Log(
@@ -127,7 +127,7 @@ impl Broadcast {
         self.send_control(link, Frame::RolledBack(lost));
     }
 
-    /// Another server knows better than this one what its disk held.
+    /// Handles a peer's report that this server's disk holds less than it announced.
     pub fn on_rolled_back(&mut self, slot: &str, lost: RolledBack) {
         if self.standing == Standing::RolledBack {
             return;
@@ -151,13 +151,13 @@ impl Broadcast {
         self.writing.next.standing = Some(standing);
     }
 
-    /// How much this server's disk can be trusted.
+    /// The health of this server's disk.
     pub const fn standing(&self) -> Standing {
         self.standing
     }
 
-    /// A disk that lost something is sound again once it has what all other servers hold, and has told them all. What
-    /// only this disk had held is lost.
+    /// Marks a damaged disk as healthy once all other servers have announced what they hold and it
+    /// has all of that. Events that only this disk held are lost.
     pub fn check_mended(&mut self) {
         if self.standing == Standing::Lossy
             && self.all_told()

@@ -1,7 +1,7 @@
-//! The newest events of the logs, in memory to answer those who ask without the disk.
+//! A cache of each log's newest events, for serving peers without reading the disk.
 //!
-//! Each log has a bound, and so have all together: a cluster has many past runs, and hardly anybody asks for their
-//! events.
+//! There is a limit per log and a total limit, because a cluster has many past runs whose events
+//! are rarely requested.
 
 use std::collections::VecDeque;
 
@@ -10,9 +10,8 @@ use crate::types::id::Log;
 use crate::types::time::Hlc;
 
 impl Broadcast {
-    /// Takes events out of memory if there are too many bytes of them: those of the log that was silent
-    /// for longest, its oldest first. An eighth of the bound goes at once, so that looking at all logs
-    /// costs little for each event.
+    /// Evicts events if the cache is too large, starting with the oldest events of the longest-idle
+    /// log. An eighth of the limit is freed at once to amortize the scan of all logs.
     pub(super) fn trim_tails(&mut self) {
         let max = self.limits.tails_bytes;
         if self.tails_bytes <= max {
@@ -36,7 +35,7 @@ impl Broadcast {
         }
     }
 
-    /// Panics if what is in memory is not counted, or over its bound.
+    /// Panics if the cache size is miscounted or over its limit.
     pub(super) fn assert_tails(&self) {
         let bytes =
             self.logs.values().flat_map(|state| &state.tail).map(|entry| entry.event.cost());

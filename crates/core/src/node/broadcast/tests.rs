@@ -1,4 +1,4 @@
-//! One server's broadcast: what it says when it is told something, all of it.
+//! Tests of one server's broadcast layer, which check its complete output for each input.
 
 mod acks;
 mod digests;

@@ -1,10 +1,9 @@
-//! The broadcast without its clock: for checkers that explore every order of what can happen.
+//! The broadcast layer without a clock, for model checkers that explore every interleaving.
 //!
-//! Deadlines and ages would make each moment a state of its own. Here time stands still, a timer
-//! that is armed may fire whenever the checker likes ([`Broadcast::expire`]), and after each step
-//! [`Broadcast::forget_time`] takes out of the state what only tells moments, counts and random
-//! numbers apart. So all speeds of all clocks are covered at once; what is lost is how *long*
-//! things take, and that limits by the second (one prune a second, say) hold anything back.
+//! Deadlines and ages would make every instant a separate state. Here time stands still, and the
+//! checker may fire any armed timer at any point ([`Broadcast::expire`]). After each step,
+//! [`Broadcast::forget_time`] removes times, counters and random state. This covers all clock
+//! speeds at once, but does not model durations or time-based limits such as one prune per second.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -24,29 +23,29 @@ const LATER: Time = Time::from_micros(u64::MAX);
 /// A timer that is armed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// Something of this log is missing, or was asked for.
+    /// Events of this log are missing or were requested.
     Repair(Log),
-    /// This link is to be told what is durable.
+    /// An announcement is due on this link.
     Announce(LinkId),
-    /// This link is to be asked whether it holds the same.
+    /// A digest is due on this link.
     Digest(LinkId),
 }
 
-/// Whether a server may start again, and read what its disk says of others.
+/// Whether a server may restart and read what its disk records about peers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Restarts {
     /// It may.
     Maybe,
-    /// It goes on for ever.
+    /// It runs forever.
     Never,
 }
 
-/// How little taking a frame would still change.
+/// How little a frame would change if it were handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Spent {
-    /// Only what is counted for its sender's disk.
+    /// It changes only what is counted for the sender's disk.
     ButCounted,
-    /// Nothing.
+    /// It changes nothing.
     Wholly,
 }
 
@@ -109,19 +108,18 @@ impl Broadcast {
         }
     }
 
-    /// Removes from the state what no later step of a cluster depends on, each with its reason:
+    /// Removes state that no later step of the cluster depends on:
     ///
-    /// - what a link holds that is held here, too: it is asked for nothing of that, and pushed
-    ///   nothing of it again
-    /// - which links push a log, where as many may as there are servers: none is ever one too many
-    ///   (a link that is gone is left there, and would be seen)
-    /// - in which order other disks were counted since the last batch: their row is written once
-    /// - what was counted in the next batches, for a server that never starts again: only a start
-    ///   reads it
-    /// - in which order events of different logs came that one batch writes, unless they are of one
-    ///   message: they are written together
+    /// - A peer's holdings that are also held here. They are never requested or pushed again.
+    /// - Which links push a log, if all servers may do so, since no feed is then surplus. A link
+    ///   that is gone stays listed, so that it would be detected.
+    /// - The order in which peer disks were counted since the last batch. Each row is written once.
+    /// - The disk counts in upcoming batches, for a server that never restarts. Only startup reads
+    ///   them.
+    /// - The arrival order of events from different logs within one batch, unless they belong to
+    ///   one message. They are written together.
     ///
-    /// Call it after [`Self::forget_time`].
+    /// Call this after [`Self::forget_time`].
     pub fn forget_spent(&mut self, restarts: Restarts) {
         for link in self.links.values_mut() {
             let held = |log: &Log| self.logs.get(log).map_or(0, LogState::held);
@@ -147,21 +145,21 @@ impl Broadcast {
         }
     }
 
-    /// Forgets what was held here when a link was last asked whether it holds the same. Call it when no
-    /// digest is to come over that link any more: nothing else is held against it.
+    /// Forgets the vector behind the last digest sent on a link. Call this when no more digests
+    /// will arrive on that link, since nothing else is compared with it.
     pub fn forget_asked(&mut self, link: LinkId) {
         if let Some(link) = self.links.get_mut(&link) {
             link.asked = None;
         }
     }
 
-    /// Whether there is something of that to forget.
+    /// Whether such a vector is stored for the link.
     pub fn has_asked(&self, link: LinkId) -> bool {
         self.links.get(&link).is_some_and(|link| link.asked.is_some())
     }
 
-    /// Forgets what is counted for the disk of a server that is not linked, where that is still there:
-    /// once it is linked it tells all that it holds, and only less than what was counted would matter.
+    /// Forgets the counts for an unlinked server's disk where that disk still holds the events. On
+    /// relinking it announces everything, and only a value below the count would matter.
     pub fn forget_counted(&mut self, server: ServerId, is_there: impl Fn(Log, u64) -> bool) {
         let Some(disk) = self.disks.get_mut(&server) else { return };
         disk.retain(|log, upto| !is_there(*log, *upto));
@@ -181,7 +179,7 @@ impl Broadcast {
         self.logs.iter().filter_map(move |(log, state)| Some((*log, last(state)?)))
     }
 
-    /// How many events of each log the next announcement tells a link.
+    /// What the next announcement on a link will report for each log.
     pub fn untold(&self, link: LinkId) -> impl Iterator<Item = (Log, u64)> {
         let logs = self.links.get(&link).into_iter().flat_map(|link| &link.unannounced);
         logs.map(|log| (*log, self.durable.upto(*log)))
@@ -192,15 +190,14 @@ impl Broadcast {
         self.logs.get(&log).is_some_and(|state| upto <= state.held())
     }
 
-    /// Whether no server can have more links than it wants to be pushed a log by, so that it does not
-    /// matter who pushes, nor over how many hops.
+    /// Whether every link of every server may be a feed, so that it does not matter who pushes or
+    /// over how many hops.
     pub fn has_feeds_for_all(&self) -> bool {
         self.start == Start::Flooded && self.members.all.len() <= self.feeds.max().saturating_add(1)
     }
 
-    /// Whether all that this frame could tell is known and has come already, and will be whenever it
-    /// comes, and whatever comes before it: taking it changes nothing but what is counted for its
-    /// sender's disk.
+    /// Whether a frame contains only known information, whenever it arrives and whatever precedes
+    /// it. Handling it then changes at most what is counted for the sender's disk.
     pub fn is_spent(&self, link: LinkId, frame: &Frame) -> Option<Spent> {
         match frame {
             Frame::Events(events) if self.has_feeds_for_all() => {
@@ -221,7 +218,7 @@ impl Broadcast {
         }
     }
 
-    /// Whether a link is pushed a log, as far as it depends on what its other end asked for.
+    /// Whether a log is pushed on a link, as far as the peer's requests decide that.
     pub fn pushes(&self, link: LinkId, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| !state.feeding.is_muted(link))
     }
@@ -231,7 +228,7 @@ impl Broadcast {
         self.logs.get(&log).is_some_and(|state| state.feeding.is_pruned(link))
     }
 
-    /// Whether a link is taken not to push a log: it was told, or the plan says so.
+    /// Whether a link is assumed not to push a log, because it was pruned or the plan says so.
     pub fn declines(&self, link: LinkId, log: Log) -> bool {
         self.logs.get(&log).is_some_and(|state| state.feeding.is_silent(link))
     }

@@ -1,4 +1,4 @@
-//! What is on its way to the disk: while one batch is written, the next one gathers.
+//! Group commit: while one batch is written to disk, the next one accumulates.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use crate::store::{Batch, Entry, Floors};
 use crate::types::id::{Log, PersistToken, ServerId};
 use crate::types::time::Time;
 
-/// The most bytes of events in one batch, unless a single event is larger. Writing it takes several times as much
-/// memory. Once it is on the disk, all of it is taken in at once, and nobody is answered meanwhile.
+/// The maximum bytes of events in one batch, unless a single event is larger. Writing a batch takes
+/// several times its size in memory, and applying it afterwards blocks all requests.
 const BATCH_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// When more counts of other disks than this have gathered, only the newest of each disk and log is kept.
+/// Beyond this many pending counts of peer disks, only the newest for each disk and log is kept.
 const DISKS_MAX: usize = 4096;
 
 /// The batch that is being written, and the next one.
@@ -24,20 +24,21 @@ pub(super) struct Writing {
     pub(super) bytes: usize,
     /// What is being written, and the bytes of its events.
     pub(super) under_way: Option<(PersistToken, Arc<Batch>, usize)>,
-    /// When that was handed over.
+    /// When that batch was handed to the disk.
     pub(super) since: Time,
     /// The number of the newest batch.
     pub(super) last: u64,
 }
 
 impl Writing {
-    /// An event was applied.
+    /// Queues an applied event.
     pub(super) fn add(&mut self, entry: Entry) {
         self.bytes += entry.event.cost();
         self.next.entries.push(entry);
     }
 
-    /// Another disk was counted. What gathers is bounded: only the newest of each is worth a row.
+    /// Queues a count for a peer's disk. The queue is bounded, since only the newest count for each
+    /// needs a row.
     pub(super) fn count_disk(&mut self, server: ServerId, log: Log, upto: u64) {
         self.next.disks.push((server, log, upto));
         if self.next.disks.len() > DISKS_MAX {
@@ -45,7 +46,8 @@ impl Writing {
         }
     }
 
-    /// The next batch for the disk, if it is idle. What other disks hold rides on the one after that.
+    /// Starts the next batch if the disk is idle. Counts of peer disks alone wait for a later
+    /// batch.
     pub(super) fn start(
         &mut self,
         now: Time,
@@ -62,13 +64,13 @@ impl Writing {
         let batch = Arc::new(batch);
         self.last += 1;
         let token = PersistToken(self.last);
-        // Nothing else was under way: all else that is counted is of this batch.
+        // Nothing else was in flight, so all other counted bytes belong to this batch.
         self.under_way = Some((token, batch.clone(), self.bytes - left));
         self.since = now;
         Some((token, batch))
     }
 
-    /// That batch is on the disk.
+    /// Completes the batch with this token.
     pub(super) fn done(&mut self, token: PersistToken) -> Option<Arc<Batch>> {
         let (_, batch, bytes) = self.under_way.take_if(|(written, ..)| *written == token)?;
         self.bytes -= bytes;
@@ -83,7 +85,7 @@ impl Writing {
     }
 }
 
-/// Of what was counted more than once of a disk and a log, keeps the last.
+/// Keeps only the last count for each disk and log.
 pub(super) fn keep_newest(disks: &mut Vec<(ServerId, Log, u64)>) {
     let newest: BTreeMap<_, _> = disks.iter().map(|(s, l, upto)| ((*s, *l), *upto)).collect();
     *disks = newest.into_iter().map(|((s, l), upto)| (s, l, upto)).collect();

@@ -1,10 +1,10 @@
-//! What the log and the state say of a server that catches up.
+//! The log messages and state of a server that is catching up.
 
 use super::*;
 use crate::types::event::CHAIN_START;
 use crate::wire::frame::Range;
 
-/// What `s2` made, and how far it was sent.
+/// The log of `s2`, and how much of it was sent.
 struct Source {
     log: Log,
     sent: u64,
@@ -21,7 +21,7 @@ impl Source {
         Frame::Have(Haves { haves: vec![have] })
     }
 
-    /// The next so many events.
+    /// The next `count` events.
     fn next(&mut self, count: u64) -> Frame {
         let base = self.sent + 1;
         self.sent += count;
@@ -49,13 +49,13 @@ fn about(outputs: &[Output]) -> Vec<String> {
     all.filter(|what| what.contains("caught up") || what.contains("catch")).collect()
 }
 
-/// What is said at that moment about catching up.
+/// The catch-up messages logged at this time.
 fn told(replica: &mut Replica, ms: u64) -> Vec<String> {
     replica.handle_timeout(at(ms));
     about(&outputs(replica))
 }
 
-/// Takes events in and makes them durable; gives what is said about catching up.
+/// Applies events, makes them durable and returns the catch-up messages logged.
 fn take(replica: &mut Replica, frame: Frame, ms: u64) -> Vec<String> {
     replica.handle(at(ms), Input::Frame(LINK, frame));
     let all = outputs(replica);
@@ -64,7 +64,7 @@ fn take(replica: &mut Replica, frame: Frame, ms: u64) -> Vec<String> {
     said
 }
 
-/// A write is done, and then all that waited for it.
+/// Completes a write and all writes queued behind it.
 fn written(
     replica: &mut Replica,
     mut write: Option<(PersistToken, Arc<Batch>)>,
@@ -87,23 +87,23 @@ fn written(
 const BEGUN: &str = "catching up: 20000 events behind; clients are sent to other servers meanwhile";
 
 #[test]
-fn a_server_far_behind_tells_its_progress_by_what_is_on_its_disk() {
+fn progress_counts_only_durable_events() {
     let (mut replica, mut source) = (linked(), Source::new());
     outputs(&mut replica);
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(told(&mut replica, 1000), [BEGUN]);
 
-    // What has come and is on no disk yet counts for nothing, neither for the state.
+    // Events that are not on disk yet count neither for the progress nor for the state.
     replica.handle(at(2000), Input::Frame(LINK, source.next(19_000)));
     assert_eq!((replica.node.broadcast.lag(), replica.node.broadcast.missing()), (20_000, 1000));
     assert_eq!(replica.state(), ServerState::CatchingUp);
     let write = persist(&outputs(&mut replica));
     assert_eq!(told(&mut replica, 5999), [""; 0]);
-    // It is looked five times a second.
+    // The lag is checked five times a second.
     let line = "catching up: 0 of 20000 events, 0.0 MB, 0.0 MB/s";
     assert_eq!(told(&mut replica, 6199), [line]);
 
-    // 19,000 events of 1,000 bytes in 10.2 s; then it is near.
+    // 19,000 events of 1,000 bytes in 10.2 s, after which it has nearly caught up.
     assert_eq!(written(&mut replica, write, 11_000), [""; 0]);
     let ended = "caught up: 19000 of 20000 events, 19.0 MB, 1.8 MB/s";
     assert_eq!(told(&mut replica, 11_200), [ended]);
@@ -112,7 +112,7 @@ fn a_server_far_behind_tells_its_progress_by_what_is_on_its_disk() {
 }
 
 #[test]
-fn progress_is_told_every_five_seconds() {
+fn progress_is_logged_every_five_seconds() {
     let (mut replica, mut source) = (linked(), Source::new());
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(told(&mut replica, 1000), [BEGUN]);
@@ -124,13 +124,13 @@ fn progress_is_told_every_five_seconds() {
         format!("catching up: {mb}000 of 20000 events, {mb}.0 MB, 0.{speed} MB/s")
     };
     assert_eq!(said, [line(4, 8), line(9, 9), line(14, 9)], "without what has just come");
-    // While it is under way its end is looked for, whether anything happens or not.
+    // During a catch-up, completion is checked even without inputs.
     let due = replica.node.catch_up.next_deadline().expect("a deadline");
     assert!(due <= at(16_200).time);
 }
 
 #[test]
-fn whoever_is_left_alone_has_not_caught_up() {
+fn losing_all_links_is_not_caught_up() {
     let (mut replica, mut source) = (linked(), Source::new());
     replica.handle(at(1000), Input::Frame(LINK, source.holds(20_000)));
     assert_eq!(told(&mut replica, 1000), [BEGUN]);
@@ -142,7 +142,7 @@ fn whoever_is_left_alone_has_not_caught_up() {
 }
 
 #[test]
-fn a_gap_below_the_bound_is_not_told_of() {
+fn small_gap_is_not_logged() {
     let (mut replica, source) = (linked(), Source::new());
     let lag = replica.node.config.limits.attach_lag as u64;
     replica.handle(at(1000), Input::Frame(LINK, source.holds(lag)));
@@ -153,10 +153,10 @@ fn a_gap_below_the_bound_is_not_told_of() {
 }
 
 #[test]
-fn a_start_that_has_much_to_fetch_or_takes_long_is_told_of() {
+fn large_or_slow_startup_is_logged() {
     for (missing, begun) in [(1000, 4), (999, 5004)] {
         let mut replica = starting();
-        // Who holds which slot is written.
+        // The holders of the server names are written.
         save(&mut replica);
         let mut source = Source::new();
         let vector = match source.holds(missing) {
@@ -180,7 +180,7 @@ fn a_start_that_has_much_to_fetch_or_takes_long_is_told_of() {
 }
 
 #[test]
-fn a_start_whose_only_source_is_gone_catches_up_with_nobody() {
+fn startup_reports_loss_of_only_source() {
     let (mut replica, source) = (starting(), Source::new());
     save(&mut replica);
     let Frame::Have(haves) = source.holds(500) else { unreachable!() };
@@ -191,7 +191,7 @@ fn a_start_whose_only_source_is_gone_catches_up_with_nobody() {
 }
 
 #[test]
-fn a_server_far_behind_takes_no_clients() {
+fn server_far_behind_rejects_clients() {
     let mut replica = linked();
     let lag = replica.node.config.limits.attach_lag as u64;
     let have = |upto| {

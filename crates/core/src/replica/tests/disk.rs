@@ -1,9 +1,9 @@
-//! What a server says and takes while its disk refuses writes, is full or was mended.
+//! A server's behaviour while its disk fails, is full or has been repaired.
 
 use super::*;
 
 #[test]
-fn a_disk_that_refuses_a_write_is_told_of_and_its_recovery_too() {
+fn write_failure_and_recovery_are_logged() {
     let mut replica = linked();
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     let topic = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
@@ -26,7 +26,7 @@ fn a_disk_that_refuses_a_write_is_told_of_and_its_recovery_too() {
 }
 
 #[test]
-fn a_disk_without_room_for_what_clients_write_is_told_of_and_takes_what_others_wrote() {
+fn full_disk_is_logged_and_still_replicates() {
     let mut replica = linked();
     let full = || Input::Room(Err("full".into()));
     replica.handle(at(3), full());
@@ -46,11 +46,11 @@ fn a_disk_without_room_for_what_clients_write_is_told_of_and_takes_what_others_w
 }
 
 #[test]
-fn clients_are_sent_away_once_when_there_is_no_room_if_anybody_can_take_them() {
+fn full_disk_redirects_clients_once_if_peers_exist() {
     let full = || Input::Room(Err("full".into()));
     let mut replica = linked();
     replica.handle(at(2), Input::SessionUp(SessionId(1)));
-    // That there is room is no news, and neither is that there still is none.
+    // Repeated reports of the same state have no effect.
     let lines = [(Input::Room(Ok(())), (0, 0)), (full(), (1, 1)), (full(), (0, 0))];
     for (input, (sent, said)) in lines {
         let words = format!("{input:?}");
@@ -66,7 +66,7 @@ fn clients_are_sent_away_once_when_there_is_no_room_if_anybody_can_take_them() {
 }
 
 #[test]
-fn a_mended_disk_counts_when_all_others_said_what_they_hold() {
+fn repaired_disk_counts_once_all_peers_announced() {
     let standing = |links: &[u8]| {
         let mut replica = of_three(Standing::Lossy, links);
         replica.handle_timeout(at(100));

@@ -1,9 +1,9 @@
-//! What a server waits for before it may stop, and where its clients go.
+//! Draining: what a server waits for before it stops, and where its clients go.
 
 use super::*;
 
 #[test]
-fn a_drain_waits_for_the_word_of_the_other_disk() {
+fn drain_waits_for_peer_acknowledgement() {
     let mut replica = linked();
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     let topic = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
@@ -11,7 +11,7 @@ fn a_drain_waits_for_the_word_of_the_other_disk() {
     replica.handle(at(2), Input::Drain);
     assert_eq!(replica.state(), ServerState::Stopping);
 
-    // Sent, and on this disk: that is not enough. The boot of the log counts as well.
+    // Being sent and on this disk is not enough. The log's boot event counts too.
     let batch = save(&mut replica).expect("the event is written");
     assert_eq!(replica.drain().missing, [(slot(2), 2)]);
     let last = batch.entries.last().expect("two events");
@@ -21,14 +21,14 @@ fn a_drain_waits_for_the_word_of_the_other_disk() {
     assert_eq!(replica.drain(), Drain::default());
     assert!(replica.drain().is_done());
 
-    // A server that is not linked is named, and not waited for if it has all that is here.
+    // An unlinked server is listed, but not waited for if it has everything.
     replica.handle(at(5), Input::LinkDown(LINK));
     assert_eq!(replica.drain().unreachable, [slot(2)]);
     assert!(replica.drain().is_done());
 }
 
 #[test]
-fn a_drain_waits_for_a_majority_of_the_disks_though_nobody_is_linked() {
+fn drain_waits_for_majority_even_without_links() {
     let mut replica = linked();
     let about = (RoomId::new(7), AccountId::new(8), Mid::new(9));
     let topic = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
@@ -42,19 +42,19 @@ fn a_drain_waits_for_a_majority_of_the_disks_though_nobody_is_linked() {
 }
 
 #[test]
-fn a_drain_waits_for_what_was_here_when_it_began_and_not_for_what_others_say_later() {
+fn drain_ignores_later_events_of_peers() {
     let mut replica = linked();
     replica.handle(at(2), Input::Frame(LINK, pushed(1)));
     replica.handle(at(2), Input::Drain);
     replica.handle(at(2), Input::Frame(LINK, pushed(2)));
     save(&mut replica);
-    // The other server makes them, and has not said that they are on its disk.
+    // The other server creates them and has not announced that they are on its disk.
     assert_eq!(replica.drain().missing, [(slot(2), 1)]);
     assert_eq!(replica.drain().not_replicated, 1);
 }
 
 #[test]
-fn a_drain_is_done_when_no_client_is_left_and_no_disk_lacks_anything() {
+fn drain_completes_without_clients_or_missing_events() {
     let missing = vec![(slot(2), 1)];
     assert!(Drain::default().is_done());
     assert!(!Drain { sessions: 1, ..Drain::default() }.is_done());
@@ -64,7 +64,7 @@ fn a_drain_is_done_when_no_client_is_left_and_no_disk_lacks_anything() {
 }
 
 #[test]
-fn clients_are_sent_away_once_and_taken_again_when_a_drain_is_given_up() {
+fn drain_redirects_clients_once_and_can_be_cancelled() {
     let mut replica = linked();
     replica.handle(at(2), Input::SessionUp(SessionId(1)));
     replica.handle(at(2), Input::Drain);
@@ -79,7 +79,7 @@ fn clients_are_sent_away_once_and_taken_again_when_a_drain_is_given_up() {
 }
 
 #[test]
-fn clients_are_sent_to_the_servers_that_answer_or_to_all_when_none_does() {
+fn clients_are_redirected_to_responsive_servers_or_all() {
     let named = |links: &[u8], stops_at: u64| {
         let mut replica = of_three(Standing::Sound, links);
         replica.handle(at(2), Input::SessionUp(SessionId(1)));
@@ -109,7 +109,7 @@ fn clients_are_sent_to_the_servers_that_answer_or_to_all_when_none_does() {
 }
 
 #[test]
-fn a_stop_is_told_to_the_links_and_a_drain_is_not() {
+fn stop_is_announced_to_peers_but_drain_is_not() {
     let mut replica = linked();
     let leaving = |replica: &mut Replica| {
         frames(&outputs(replica)).iter().any(|(_, frame)| matches!(frame, Frame::Leaving(_)))

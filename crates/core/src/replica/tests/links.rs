@@ -1,9 +1,9 @@
-//! Links: what they are asked and told, and when one is suspected, closed or turned away.
+//! Links: the frames sent on them, and when one is suspected, closed or rejected.
 
 use super::*;
 
 #[test]
-fn a_ping_is_answered_with_what_it_asked_and_this_server_s_clock() {
+fn pong_echoes_ping_and_carries_clock() {
     let mut replica = linked();
     let ping = Ping { sent_micros: 77, clock_ms: at(0).wall_ms };
     replica.handle(at(10), Input::Frame(LINK, Frame::Ping(ping)));
@@ -12,7 +12,7 @@ fn a_ping_is_answered_with_what_it_asked_and_this_server_s_clock() {
 }
 
 #[test]
-fn how_long_a_link_takes_is_known_once_a_ping_was_answered() {
+fn round_trip_is_known_after_first_pong() {
     let mut replica = linked();
     let pong = Ping { sent_micros: 4000, clock_ms: at(0).wall_ms };
     let before = replica.round_trip(LINK);
@@ -44,7 +44,7 @@ fn a_link_that_falls_silent_is_suspected_pinged_and_closed() {
 }
 
 #[test]
-fn whoever_speaks_again_is_suspected_no_more() {
+fn traffic_clears_suspicion() {
     let mut replica = linked();
     for ms in (100..=2100).step_by(100) {
         replica.handle_timeout(at(ms));
@@ -60,7 +60,7 @@ fn whoever_speaks_again_is_suspected_no_more() {
 }
 
 #[test]
-fn a_peer_that_breaks_the_protocol_is_cut_off() {
+fn protocol_violation_closes_link() {
     let cut = |frame: Frame| {
         let mut replica = linked();
         outputs(&mut replica);
@@ -92,7 +92,7 @@ fn a_peer_that_breaks_the_protocol_is_cut_off() {
 }
 
 #[test]
-fn an_older_certificate_of_a_slot_is_turned_away() {
+fn older_certificate_is_rejected() {
     let mut replica = linked();
     let peer = |generation, server| Peer {
         generation,
@@ -115,7 +115,7 @@ fn an_older_certificate_of_a_slot_is_turned_away() {
 }
 
 #[test]
-fn a_clock_that_is_off_is_told_once_and_so_is_its_mending() {
+fn clock_skew_and_correction_are_logged_once() {
     let mut replica = linked();
     let tells = |replica: &mut Replica, ms, clock_ms| {
         let pong = Ping { sent_micros: at(ms).time.as_micros(), clock_ms };
@@ -142,7 +142,7 @@ fn only_clocks_of_voters_count() {
 }
 
 #[test]
-fn who_is_present_is_told_to_the_links_there_are() {
+fn presence_is_sent_to_existing_links() {
     let presence = |replica: &mut Replica| {
         replica.handle(at(2), Input::SessionUp(SessionId(1)));
         let attach = crate::wire::session::Attach {

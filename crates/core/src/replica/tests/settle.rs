@@ -1,4 +1,4 @@
-//! Two who ask for one name at two servers, by what they are told.
+//! Two users who request the same name at different servers.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::wire::frame::{SERVER_MINOR, SETTLES_FROM};
 
 const TAKEN: &str = "\"zoe\" is taken; choose another nick";
 
-/// What somebody is told: his name, why he does not get one, or that it is done.
+/// A response as text: the user's name, why it was rejected, or that it succeeded.
 fn words(item: &Item) -> Option<String> {
     match item {
         Item::Welcome(welcome) => Some(welcome.nick.clone()),
@@ -24,7 +24,7 @@ fn words(item: &Item) -> Option<String> {
     }
 }
 
-/// Servers that hear each other, and who came to them.
+/// Linked servers and their sessions.
 struct Servers {
     all: kit::Servers,
     /// At which server each session is.
@@ -32,7 +32,7 @@ struct Servers {
 }
 
 impl Servers {
-    /// So many servers of that minor version, with these links.
+    /// Creates `all` servers of this minor version with these links.
     fn new(all: u8, minor: u16, links: &[(usize, usize)]) -> Self {
         let configs = (1..=all).map(|n| config(n, all)).collect();
         let mut all = kit::Servers::new(configs, &Disk::default());
@@ -48,7 +48,7 @@ impl Servers {
         self.all.replicas.iter().flatten()
     }
 
-    /// Until nothing is under way but what is held up.
+    /// Runs until nothing is in flight except frames that are held back.
     fn turn(&mut self) {
         self.all.settle();
         self.replicas().for_each(Replica::assert_invariants);
@@ -61,7 +61,7 @@ impl Servers {
         }
     }
 
-    /// Somebody comes to a server. What he is told is under way.
+    /// Attaches a user to a server without waiting for the response.
     fn comes(&mut self, n: usize, nick: Option<&str>, token: Vec<u8>) -> SessionId {
         self.sessions.push(n);
         let id = SessionId(self.sessions.len() as u64);
@@ -73,7 +73,7 @@ impl Servers {
         id
     }
 
-    /// A guest who has his name; and his token.
+    /// Attaches a guest under this name and returns their session and token.
     fn guest(&mut self, n: usize, nick: &str) -> (SessionId, Vec<u8>) {
         let id = self.comes(n, Some(nick), Vec::new());
         self.turn();
@@ -82,12 +82,12 @@ impl Servers {
             _ => None,
         });
         assert_eq!(self.heard(id), [nick]);
-        // What is said next has a later stamp.
+        // The next event gets a later timestamp.
         self.pass(10);
         (id, welcome.unwrap())
     }
 
-    /// Asks for the name zoe.
+    /// Requests the name zoe.
     fn asks(&mut self, id: SessionId) {
         let nick = Nick { request: RequestId(7), nick: "zoe".into() };
         let asked = nick.named(RequestId(7), Mid::at(WALL_MS, id.0.into()));
@@ -99,7 +99,7 @@ impl Servers {
         heard.filter_map(|told| words(&told.item)).collect()
     }
 
-    /// How many names were given for now, by each server.
+    /// How many names each server granted provisionally.
     fn given_for_now(&self) -> Vec<u64> {
         self.replicas().map(Replica::given_for_now).collect()
     }
@@ -111,7 +111,7 @@ fn two() -> Servers {
 }
 
 #[test]
-fn of_two_who_ask_for_a_name_at_two_linked_servers_at_once_exactly_one_is_told_yes() {
+fn exactly_one_concurrent_name_request_succeeds() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     servers.asks(ann);
@@ -124,7 +124,7 @@ fn of_two_who_ask_for_a_name_at_two_linked_servers_at_once_exactly_one_is_told_y
 }
 
 #[test]
-fn whoever_asks_for_a_name_that_was_given_at_another_server_is_refused() {
+fn name_granted_elsewhere_is_rejected() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     for id in [bob, ann] {
@@ -135,7 +135,7 @@ fn whoever_asks_for_a_name_that_was_given_at_another_server_is_refused() {
 }
 
 #[test]
-fn of_two_who_come_under_one_name_at_once_the_second_has_it_with_a_suffix() {
+fn second_concurrent_guest_gets_a_suffix() {
     let mut servers = two();
     let ids = [0, 1].map(|n| servers.comes(n, Some("zoe"), Vec::new()));
     servers.turn();
@@ -145,7 +145,7 @@ fn of_two_who_come_under_one_name_at_once_the_second_has_it_with_a_suffix() {
 }
 
 #[test]
-fn of_two_who_register_a_name_at_once_exactly_one_has_it() {
+fn exactly_one_concurrent_registration_succeeds() {
     let mut servers = two();
     let ids = [(0, "ann"), (1, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     for (n, id) in ids.into_iter().enumerate() {
@@ -159,7 +159,7 @@ fn of_two_who_register_a_name_at_once_exactly_one_has_it() {
 }
 
 #[test]
-fn a_server_that_says_nothing_is_waited_for_a_quarter_of_a_second() {
+fn silent_server_is_awaited_for_250_ms() {
     let mut servers = two();
     let ((ann, _), (bob, _)) = (servers.guest(0, "ann"), servers.guest(1, "bob"));
     servers.all.is_cut = true;
@@ -176,7 +176,7 @@ fn a_server_that_says_nothing_is_waited_for_a_quarter_of_a_second() {
 }
 
 #[test]
-fn a_server_that_is_gone_is_not_waited_for() {
+fn lost_server_is_not_awaited() {
     let mut servers = two();
     let (ann, _) = servers.guest(0, "ann");
     servers.all.is_cut = true;
@@ -189,7 +189,7 @@ fn a_server_that_is_gone_is_not_waited_for() {
 }
 
 #[test]
-fn two_whose_servers_are_not_linked_both_have_the_name_for_now() {
+fn partitioned_users_both_get_name_provisionally() {
     let mut servers = Servers::new(3, SERVER_MINOR, &[(0, 1), (0, 2)]);
     let ids = [(1, "ann"), (2, "bob")].map(|(n, nick)| servers.guest(n, nick).0);
     ids.into_iter().for_each(|id| servers.asks(id));
@@ -200,7 +200,7 @@ fn two_whose_servers_are_not_linked_both_have_the_name_for_now() {
 }
 
 #[test]
-fn a_server_alone_and_one_among_older_ones_answer_at_once() {
+fn server_without_settling_peers_answers_immediately() {
     let alone = Servers::new(1, SERVER_MINOR, &[]);
     let mut among_older = Servers::new(2, SETTLES_FROM - 1, &[(0, 1)]);
     among_older.all.is_cut = true;
@@ -213,7 +213,7 @@ fn a_server_alone_and_one_among_older_ones_answer_at_once() {
 }
 
 #[test]
-fn whoever_asks_again_at_the_next_server_has_one_answer_and_one_claim() {
+fn retry_at_next_server_makes_one_claim() {
     let mut servers = two();
     let (ann, token) = servers.guest(0, "ann");
     servers.asks(ann);

@@ -1,4 +1,4 @@
-//! Servers of two releases in one cluster: who may link, and when changes of features are written.
+//! Mixed-version clusters: which servers may link, and when feature changes are written.
 
 use super::*;
 use crate::chat::features::LATER;
@@ -69,7 +69,7 @@ fn too_old(n: u8) -> String {
 }
 
 #[test]
-fn a_change_is_refused_with_the_names_of_the_servers_that_are_in_the_way() {
+fn change_rejection_names_blocking_servers() {
     let refused = |servers: &[(u8, u16)]| write(&mut linked_with(servers)).err();
     let old = "s2 runs an older version of chatty-server; upgrade it";
     let unseen = "s3 has not been seen yet; start it";
@@ -80,14 +80,14 @@ fn a_change_is_refused_with_the_names_of_the_servers_that_are_in_the_way() {
 }
 
 #[test]
-fn no_feature_writes_changes_before_all_servers_know_what_that_is() {
+fn changes_wait_until_all_servers_support_them() {
     let may = |minor| linked_with(&[(2, minor), (3, NEW)]).node.may_use_changes();
     let why = "s2 runs an older version of chatty-server; upgrade it";
     assert_eq!([OLD, NEW].map(may), [Err(why.into()), Ok(())]);
 }
 
 #[test]
-fn what_a_server_spoke_last_counts_also_while_it_is_away() {
+fn last_known_version_counts_while_unlinked() {
     let mut replica = linked_with(&[(2, NEW), (3, NEW)]);
     replica.handle(at(2), Input::LinkDown(LinkId(3)));
     assert_eq!(write(&mut replica.clone()), Ok(()));
@@ -97,7 +97,7 @@ fn what_a_server_spoke_last_counts_also_while_it_is_away() {
     assert_eq!(write(&mut replica), Err(why.into()));
 }
 
-/// A run of `s1` with this disk, which meets these servers.
+/// A run of `s1` on this disk that links to these servers.
 fn run(disk: &mut Disk, met: &[(u8, u16)]) -> Replica {
     let mut replica = Replica::new(config(1, 3), &disk.load(), 1, at(0));
     for (n, minor) in met {
@@ -107,7 +107,7 @@ fn run(disk: &mut Disk, met: &[(u8, u16)]) -> Replica {
     replica
 }
 
-/// What is to be written comes to the disk.
+/// Commits the pending writes to the disk.
 fn write_down(replica: &mut Replica, disk: &mut Disk) {
     while let Some((token, batch)) = persist(&outputs(replica)) {
         replica.handle(at(2), Input::Persisted(token, disk.commit(&batch)));
@@ -115,7 +115,7 @@ fn write_down(replica: &mut Replica, disk: &mut Disk) {
 }
 
 #[test]
-fn what_a_server_spoke_last_counts_also_after_a_restart() {
+fn last_known_version_survives_restart() {
     let mut disk = Disk::default();
     run(&mut disk, &[(2, NEW), (3, NEW)]);
     assert_eq!(write(&mut run(&mut disk, &[(2, NEW)])), Ok(()), "s3 is away");
@@ -125,7 +125,7 @@ fn what_a_server_spoke_last_counts_also_after_a_restart() {
 }
 
 #[test]
-fn an_older_server_is_cut_off_before_a_change_is_passed_on_to_it() {
+fn older_server_is_disconnected_before_change_is_forwarded() {
     let mut replica = linked_with(&[(2, NEW), (3, OLD)]);
     replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(1)));
     let said = outputs(&mut replica);
@@ -145,7 +145,7 @@ fn an_older_server_is_cut_off_before_a_change_is_passed_on_to_it() {
 }
 
 #[test]
-fn the_people_of_a_server_that_is_cut_off_are_gone_after_the_grace() {
+fn users_of_disconnected_server_expire_after_grace() {
     let mut replica = linked_with(&[(2, NEW), (3, OLD)]);
     let here = PresenceUpdate { full: true, here: vec![(ABOUT.1, None)], gone: Vec::new() };
     replica.handle(at(2), Input::Frame(LinkId(3), Frame::Presence(here)));
@@ -158,7 +158,7 @@ fn the_people_of_a_server_that_is_cut_off_are_gone_after_the_grace() {
     assert_eq!(is_here, [true, false]);
 }
 
-/// What a disk holds that this feature has changed.
+/// The state of a disk with a change of this feature.
 fn changed_disk(feature: u16) -> Loaded {
     let (key, by) = (Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 }, ABOUT.1);
     let value = Register::Feature { key, merge: Merge::Last, value: vec![3], by };
@@ -178,7 +178,7 @@ fn an_older_server_is_refused_once_a_disk_has_changes() {
 }
 
 #[test]
-fn a_disk_and_the_server_that_runs_with_it_tell_whether_features_have_changed_anything() {
+fn disk_and_replica_report_use_of_changes() {
     for (disk, changed) in [(Loaded::default(), false), (changed_disk(1), true)] {
         let replica = Replica::new(config(1, 3), &disk, 1, at(0));
         assert_eq!([disk.uses_changes(), replica.uses_changes()], [changed; 2]);
@@ -186,7 +186,7 @@ fn a_disk_and_the_server_that_runs_with_it_tell_whether_features_have_changed_an
 }
 
 #[test]
-fn a_feature_of_the_next_release_waits_for_all_servers_and_older_features_do_not() {
+fn new_feature_waits_for_all_servers_but_old_ones_do_not() {
     let mut replica = linked_with(&[(2, NEW), (3, NEXT)]);
     let why = "s2 runs an older version of chatty-server; upgrade it";
     let written = [1, LATER].map(|feature| write_of(&mut replica, feature));
@@ -195,7 +195,7 @@ fn a_feature_of_the_next_release_waits_for_all_servers_and_older_features_do_not
 }
 
 #[test]
-fn the_first_use_of_a_feature_cuts_off_the_servers_that_lack_it_and_no_others() {
+fn first_use_disconnects_only_servers_lacking_the_feature() {
     let after = |feature| {
         let mut replica = linked_with(&[(2, NEXT), (3, NEW)]);
         replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(feature)));
@@ -208,7 +208,7 @@ fn the_first_use_of_a_feature_cuts_off_the_servers_that_lack_it_and_no_others() 
     assert_eq!(after(LATER), (vec![Output::Close(LinkId(3), too_old(3))], Err(too_old(3))));
 }
 
-/// How often a server says that it is too old itself.
+/// How often a server logs that it is too old.
 fn advice(replica: &mut Replica) -> usize {
     let is_advice = |output: &&Output| match output {
         Output::Log(_, what) => what.starts_with("this server runs an older version"),
@@ -218,7 +218,7 @@ fn advice(replica: &mut Replica) -> usize {
 }
 
 #[test]
-fn a_server_that_is_older_than_a_feature_says_so_once_in_each_run_and_keeps_its_links() {
+fn outdated_server_warns_once_per_run_and_keeps_links() {
     let told = |feature| {
         let mut replica = linked_with(&[(2, NEXT), (3, NEW)]);
         let told = [1, 2].map(|_time| {
@@ -233,7 +233,7 @@ fn a_server_that_is_older_than_a_feature_says_so_once_in_each_run_and_keeps_its_
 }
 
 #[test]
-fn a_server_that_does_not_know_a_feature_keeps_its_changes_for_the_program_that_does() {
+fn unknown_features_changes_are_kept_for_upgrade() {
     let mut disk = Disk::default();
     let mut replica = run(&mut disk, &[(2, NEXT), (3, NEXT)]);
     replica.handle(at(3), Input::Frame(LinkId(2), pushed_change(UNKNOWN)));
@@ -242,12 +242,12 @@ fn a_server_that_does_not_know_a_feature_keeps_its_changes_for_the_program_that_
 }
 
 #[test]
-fn a_change_that_only_a_damaged_disk_had_cuts_no_older_server_off() {
+fn recovered_change_disconnects_no_older_server() {
     let mut replica = linked_with(&[(2, OLD), (3, NEW)]);
     let other = Event { kind: 60_000, body: Vec::new(), ..changed() };
     let set_aside = vec![Arc::new(changed()), Arc::new(other)];
     replica.handle(at(3), Input::Anew(set_aside));
-    // The boot of the log, and what is no change.
+    // The log's boot event and the event that is not a change.
     assert_eq!(replica.node.broadcast.next_seq() - 1, 2);
     assert_eq!((replica.uses_changes(), replica.node.links.len()), (false, 2));
 

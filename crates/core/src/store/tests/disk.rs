@@ -1,4 +1,4 @@
-//! What is written to the disks of the tests beside this, and whether it stands there as it was written.
+//! Helpers that write test disks, and checks that the data is stored as written.
 
 use crate::kit::Disk;
 use crate::store::{Query, Rows, scrub};
@@ -14,7 +14,7 @@ pub(super) const fn log(n: u128) -> Log {
     Log::of(Origin::new(n))
 }
 
-/// Message `n` of ann, stamped `at`.
+/// Message `n` of ann, with the timestamp `at`.
 pub(super) fn message(seq: u64, at: u64, n: u64) -> Event {
     let body = Body::Msg(Msg { nick: "ann".into(), text: format!("message {n}") });
     Event {
@@ -59,7 +59,7 @@ pub(super) fn page(disk: &Disk) -> Vec<String> {
     lines.iter().map(|line| text(&line.event)).collect()
 }
 
-/// Reads everything again.
+/// Scrubs the whole disk.
 pub(super) fn scrubbed(disk: &Disk) -> (u64, Option<String>) {
     let rooms: Vec<RoomId> = disk.sums.keys().copied().collect();
     let within = disk.within();

@@ -1,4 +1,4 @@
-//! Answers from a disk as it is written: pages, what was missed, what waits.
+//! Queries: history pages, missed entries and unread direct messages.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ const fn log(n: u128) -> Log {
     Log::of(Origin::new(n))
 }
 
-/// Message `n` of an account in a room, as event `seq` stamped `at`.
+/// Message `n` of an account in a room, as event `seq` with the timestamp `at`.
 fn message(seq: u64, at: u64, n: u64, room: RoomId, actor: u128) -> Event {
     let body = Body::Msg(Msg { nick: "x".into(), text: format!("{n}") });
     Event {
@@ -58,7 +58,7 @@ fn page(disk: &Disk, before: Key, limit: usize, within: u64) -> (Vec<String>, bo
 }
 
 #[test]
-fn a_page_ends_where_the_timeline_does_or_says_that_there_is_more() {
+fn page_ends_with_timeline_or_reports_more() {
     let disk = talk(5);
     let said = |texts: &[&str], more| (texts.iter().map(|t| (*t).to_string()).collect(), more);
     assert_eq!(page(&disk, Key::MAX, 2, 5), said(&["4", "5"], true));
@@ -72,7 +72,7 @@ fn a_page_ends_where_the_timeline_does_or_says_that_there_is_more() {
 }
 
 #[test]
-fn a_message_that_moves_to_a_place_not_yet_durable_is_shown_where_it_was() {
+fn message_moving_to_undurable_key_is_shown_at_old_key() {
     let mut disk = Disk::default();
     let said = [10, 20, 30].iter().zip(1..);
     let events: Vec<_> = said.map(|(at, n)| (log(1), message(n, *at, n, ROOM, 1))).collect();
@@ -88,7 +88,7 @@ fn a_message_that_moves_to_a_place_not_yet_durable_is_shown_where_it_was() {
     let (one, both) = ([(log(1), 3)], [(log(1), 3), (log(2), 1)]);
     assert_eq!(page(Key::MAX, 9, &one), told("123", false));
     assert_eq!(page(Key::MAX, 9, &both), told("213", false));
-    // It stood above where this page ends: whoever reads on has had it.
+    // Its old key is after the end of this page, so a reader paging back already has it.
     let second = disk.logs[&log(1)][1].event.key(log(1).origin);
     assert_eq!(page(second, 9, &one), told("1", false));
     assert_eq!(page(second, 9, &both), told("21", false));
@@ -96,9 +96,9 @@ fn a_message_that_moves_to_a_place_not_yet_durable_is_shown_where_it_was() {
 }
 
 #[test]
-fn a_page_is_bounded_work_whatever_it_skips() {
+fn page_scan_is_bounded() {
     let disk = talk(100);
-    // Nothing of the newest ninety is durable: ten looks of two places find nothing.
+    // None of the newest ninety is durable, so ten scans of two keys find nothing.
     assert_eq!(page(&disk, Key::MAX, 2, 10), (vec![], true));
     assert_eq!(page(&disk, Key::MAX, 10, 10).0.len(), 10);
     assert_eq!(page(&disk, Key::MAX, 9, 10), (vec![], true), "ninety places were looked at");
@@ -111,7 +111,7 @@ fn since(disk: &Disk, cursor: &[(u128, u64)], scan_max: usize, bytes_max: usize)
 }
 
 #[test]
-fn what_a_client_missed_is_told_in_order_and_of_its_rooms_alone() {
+fn missed_entries_are_ordered_and_limited_to_client_rooms() {
     let mut disk = talk(3);
     disk.append(&[
         (log(2), message(1, 2, 10, ROOM, 2)),
@@ -127,7 +127,7 @@ fn what_a_client_missed_is_told_in_order_and_of_its_rooms_alone() {
 }
 
 #[test]
-fn too_much_is_told_by_where_it_begins_in_any_log() {
+fn oversized_replay_returns_earliest_start_of_all_logs() {
     let mut disk = talk(5);
     disk.append(&[(log(2), message(1, 4, 10, ROOM, 2))]);
     let key =
@@ -142,7 +142,7 @@ fn too_much_is_told_by_where_it_begins_in_any_log() {
 }
 
 #[test]
-fn a_message_is_told_once_under_whatever_keys_it_came() {
+fn aliased_message_is_returned_once() {
     let mut disk = Disk::default();
     // Message 1: as event 1 of log 1, and with a larger key as event 1 of log 2.
     disk.append(&[(log(1), message(1, 10, 1, ROOM, 1)), (log(2), message(1, 20, 1, ROOM, 1))]);
@@ -156,7 +156,7 @@ fn a_message_is_told_once_under_whatever_keys_it_came() {
 }
 
 #[test]
-fn what_is_below_a_floor_is_not_told() {
+fn expired_messages_are_not_returned() {
     let mut disk = talk(3);
     let floor = Body::Floor(Floor { ms: MS + 2 });
     let event = Event {
@@ -172,7 +172,7 @@ fn what_is_below_a_floor_is_not_told() {
     assert_eq!(page(&disk, Key::MAX, 9, 9), (vec!["3".to_string()], false));
 }
 
-/// Waiting messages of account 9 in so many conversations.
+/// Queries the unread direct messages of account 9.
 fn waiting(disk: &Disk, seen: u64, limit: usize, bytes_max: usize, scan_max: usize) -> Rows {
     let seen: Vector = [(log(1), seen)].into_iter().collect();
     let within = disk.within();
@@ -186,17 +186,17 @@ fn waits(rows: Rows) -> (Vec<String>, Option<u64>) {
 }
 
 #[test]
-fn waiting_messages_are_those_not_read_and_not_said_by_oneself() {
+fn unread_messages_exclude_read_and_own_ones() {
     let mut disk = talk(4);
     disk.append(&[(log(1), message(5, 5, 5, ROOM, 9)), (log(1), message(6, 6, 6, ROOM, 1))]);
     let some = |texts: &[&str]| texts.iter().map(|t| (*t).to_string()).collect::<Vec<_>>();
     let much = 1 << 20;
     assert_eq!(waits(waiting(&disk, 2, 9, much, 100)), (some(&["3", "4", "6"]), None));
     assert_eq!(waits(waiting(&disk, 0, 2, much, 100)), (some(&["6"]), None), "the newest two");
-    // Not more places than may be looked at.
+    // The scan limit is respected.
     assert_eq!(waits(waiting(&disk, 0, 9, much, 3)), (some(&["4", "6"]), None));
     assert_eq!(waits(waiting(&disk, 0, 9, much, 0)), (some(&[]), None));
-    // One line may pass the bytes; what was left out is told by the oldest of it.
+    // One entry may exceed the byte limit. The oldest omitted key is reported.
     let cost = disk.logs[&log(1)][0].event.cost();
     assert_eq!(waits(waiting(&disk, 0, 9, cost, 100)), (some(&["6"]), Some(1)));
     assert_eq!(waits(waiting(&disk, 0, 9, cost + 1, 100)), (some(&["6"]), Some(1)));
@@ -205,7 +205,7 @@ fn waiting_messages_are_those_not_read_and_not_said_by_oneself() {
 }
 
 #[test]
-fn many_places_are_looked_at_in_steps() {
+fn many_keys_are_scanned_in_steps() {
     let disk = talk(700);
     let (lines, cut) = waits(waiting(&disk, 0, 600, 1 << 20, 1000));
     assert_eq!((lines.len(), lines[0].as_str(), cut), (600, "101", None));
@@ -242,11 +242,11 @@ fn one_conversation_leaves_the_next_its_share() {
 }
 
 #[test]
-fn a_conversation_that_has_its_lines_leaves_the_rest_of_its_places_to_the_next() {
+fn satisfied_conversation_passes_on_unused_scan_budget() {
     let mut disk = Disk::default();
     let (one, two) = (RoomId::new(1), RoomId::new(2));
     disk.append(&(1..=300).map(|n| (log(1), message(n, n, n, one, 1))).collect::<Vec<_>>());
-    // In the second one all is read but the oldest line, far below.
+    // In the second conversation, only the oldest entry, far back, is unread.
     disk.append(&[(log(3), message(1, 1, 1000, two, 1))]);
     disk.append(
         &(1..=943).map(|n| (log(2), message(n, 1000 + n, 2000 + n, two, 1))).collect::<Vec<_>>(),
@@ -254,7 +254,7 @@ fn a_conversation_that_has_its_lines_leaves_the_rest_of_its_places_to_the_next()
     let seen: Vector = [(log(2), 943)].into_iter().collect();
     let rooms = vec![(one, Vector::new()), (two, seen)];
     let (account, within) = (AccountId::new(9), disk.within());
-    // The first takes 256 places of its 600, in one step: 944 are left.
+    // The first uses 256 of its 600 keys in one step, which leaves 944.
     let (limit, bytes_max, scan_max) = (256, 1 << 20, 1200);
     let query = Query::Waiting { account, rooms, within, limit, bytes_max, scan_max };
     let Rows::Waiting(lines, _) = disk.read(&query) else { panic!("no lines") };

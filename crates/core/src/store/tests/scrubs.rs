@@ -1,4 +1,4 @@
-//! Reading a whole disk again, in pieces, to find what is not as it was written.
+//! Scrubbing a disk in steps to find corruption.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::types::event::{Body, Event, Msg};
 use crate::types::id::RoomId;
 use crate::types::vector::Vector;
 
-/// Three logs, two rooms, more than a piece of each.
+/// Three logs and two rooms, each longer than one scrub step.
 fn library() -> Disk {
     let mut disk = Disk::default();
     let mut events = Vec::new();
@@ -50,7 +50,7 @@ fn a_scrub_reads_every_log_and_then_every_room() {
 }
 
 #[test]
-fn a_long_log_is_read_in_pieces() {
+fn long_log_is_read_in_steps() {
     let mut disk = Disk::default();
     let long = |n: u64| {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "x".repeat(15_000) });
@@ -70,14 +70,14 @@ fn a_long_log_is_read_in_pieces() {
 }
 
 #[test]
-fn a_scrub_finds_what_is_not_as_it_was_written() {
+fn scrub_detects_corruption() {
     let whole = library();
     let damage = |change: fn(&mut Disk)| {
         let mut disk = whole.clone();
         change(&mut disk);
         scrubbed(&disk).1.unwrap_or_default()
     };
-    // An event with another content, another number, another chain; one that is missing.
+    // An event with the wrong content, number or chain value, and a missing event.
     let changed = damage(|disk| {
         Arc::make_mut(&mut disk.logs.get_mut(&log(2)).unwrap()[9].event).body[0] ^= 1;
     });
@@ -101,7 +101,7 @@ fn a_scrub_finds_what_is_not_as_it_was_written() {
         piece.damage.unwrap_or_default()
     };
     assert!(short.contains("is missing, it holds 1"), "{short}");
-    // A line of which there is no event; one that is not counted; one that is another.
+    // An entry without an event, an uncounted entry and a substituted entry.
     let line = damage(|disk| {
         disk.places.entry(ROOM).or_default().insert(key(1, 1, 7));
     });

@@ -1,4 +1,4 @@
-//! What a write does: the alias rule, sums, floors and the erasing below them.
+//! Writes: the alias rule, checksums, retention cutoffs and erasure.
 
 use std::sync::Arc;
 
@@ -15,11 +15,11 @@ use crate::types::standing::Standing;
 use crate::types::time::{Hlc, Key};
 
 #[test]
-fn of_all_events_of_one_message_the_smallest_key_is_its_line() {
+fn smallest_key_of_a_message_is_its_entry() {
     let mut disk = Disk::default();
     let done = disk.append(&[(log(1), message(1, 20, 1)), (log(1), message(2, 30, 1))]);
     assert_eq!(done.outcomes, [Outcome::New, Outcome::Alias { of: key(1, 1, 20) }]);
-    // A later batch, with a smaller key: the line moves.
+    // A later batch with a smaller key moves the entry.
     let done = disk.append(&[(log(2), message(1, 10, 1)), (log(2), message(2, 25, 2))]);
     assert_eq!(done.outcomes, [Outcome::Moved { from: key(1, 1, 20) }, Outcome::New]);
     let line = line_hash(key(2, 1, 10), &message(1, 10, 1));
@@ -46,7 +46,7 @@ fn of_all_events_of_one_message_the_smallest_key_is_its_line() {
 }
 
 #[test]
-fn the_hash_of_a_line_tells_its_place_its_message_and_its_content_apart() {
+fn entry_hash_covers_key_identity_and_content() {
     let event = message(1, 20, 1);
     let place = key(1, 1, 20);
     let other = |change: fn(&mut Event)| {
@@ -69,7 +69,7 @@ fn the_hash_of_a_line_tells_its_place_its_message_and_its_content_apart() {
 }
 
 #[test]
-fn an_event_of_a_kind_that_only_newer_servers_know_is_kept_as_it_came() {
+fn unknown_event_kind_is_stored_unchanged() {
     let mut disk = Disk::default();
     let newer = Event { kind: 60_000, body: b"of a newer server".to_vec(), ..floor(1, 20, 0) };
     assert_eq!(newer.body(), None);
@@ -78,7 +78,7 @@ fn an_event_of_a_kind_that_only_newer_servers_know_is_kept_as_it_came() {
 }
 
 #[test]
-fn of_one_message_sixteen_keys_are_remembered_the_smallest() {
+fn sixteen_smallest_keys_are_kept_per_message() {
     let mut disk = Disk::default();
     for n in 0..20 {
         disk.append(&[(log(n + 1), message(1, 100 - u64::try_from(n).unwrap(), 1))]);
@@ -86,14 +86,14 @@ fn of_one_message_sixteen_keys_are_remembered_the_smallest() {
     disk.append(&[(log(90), message(1, 200, 1))]);
     let keys: Vec<Key> = (0..16).map(|n| key(20 - n, 1, 81 + u64::try_from(n).unwrap())).collect();
     assert_eq!(disk.keys[&identity(1)], keys);
-    // And up to there any.
+    // Below that limit, every key is kept.
     let mut disk = Disk::default();
     for n in 0..17 {
         disk.append(&[(log(n + 1), message(1, 100 + u64::try_from(n).unwrap(), 1))]);
     }
     assert_eq!(disk.keys[&identity(1)].len(), 16);
     assert_eq!(disk.keys[&identity(1)].last(), Some(&key(16, 1, 115)));
-    // One that comes after them and is smaller than some: whatever order they come in.
+    // A later key that is smaller than some is kept too, so the arrival order is irrelevant.
     let written = disk.append(&[(log(30), message(1, 105, 1))]);
     assert_eq!(written.outcomes, [Outcome::Alias { of: key(1, 1, 100) }]);
     let keys = &disk.keys[&identity(1)];
@@ -101,14 +101,14 @@ fn of_one_message_sixteen_keys_are_remembered_the_smallest() {
 }
 
 #[test]
-fn a_change_is_found_by_its_name_unless_that_says_no_time_or_one_far_ahead() {
+fn change_is_indexed_unless_its_id_time_is_implausible() {
     let body = Body::from(Topic { nick: "ann".into(), text: "tea".into() });
     let named = |seq, n| {
         let (kind, body) = (body.kind(), body.encode());
         Event { hlc: Hlc::at_ms(MS + seq), kind, body, ..message(seq, 0, n) }
     };
     let mut disk = Disk::default();
-    // Two events of one change, and a message that has its name.
+    // Two events of one change, and a message with the same id.
     disk.append(&[(log(1), named(1, 5)), (log(1), named(2, 5)), (log(1), named(3, 2004))]);
     disk.append(&[(log(2), message(1, 9, 5))]);
     let timeless = Mid::at(0, 5);
@@ -125,7 +125,7 @@ fn a_change_is_found_by_its_name_unless_that_says_no_time_or_one_far_ahead() {
 }
 
 #[test]
-fn messages_below_the_floor_by_their_ids_are_gone_whatever_their_stamps() {
+fn messages_expire_by_id_not_timestamp() {
     let mut disk = Disk::default();
     disk.append(&[(log(1), floor(1, 50, MS + 2))]);
     let late = Hlc::at_ms(MS + 99).bits();
@@ -133,11 +133,11 @@ fn messages_below_the_floor_by_their_ids_are_gone_whatever_their_stamps() {
     assert_eq!(written.outcomes, [Outcome::Below, Outcome::New]);
     assert_eq!(page(&disk), ["message 3"]);
     assert_eq!(disk.sums[&ROOM].messages, 1);
-    // One that was there before is hidden, and still there until it is erased.
+    // An existing message is hidden, but stays until it is erased.
     disk.append(&[(log(1), floor(4, 70, MS + 3))]);
     assert_eq!(page(&disk), [] as [&str; 0]);
     assert_eq!(disk.sums[&ROOM].messages, 1);
-    // Of a floor that is on a majority of disks, only a stub is kept.
+    // Once the cutoff is replicated, only a stub is stored.
     let entries = [message(5, 80, 1)].map(|event| crate::store::Entry {
         log: log(1),
         chain: event.chain(disk.logs[&log(1)][3].chain),
@@ -167,7 +167,7 @@ fn sweep(disk: &mut Disk, ms: u64) -> Vec<Option<Swept>> {
 }
 
 #[test]
-fn a_sweep_erases_what_is_below_the_floor_in_steps_and_nothing_else() {
+fn sweep_erases_only_expired_messages_in_steps() {
     let mut disk = Disk::default();
     let events: Vec<(Log, Event)> = (1..=600).map(|n| (log(1), message(n, n, n))).collect();
     disk.append(&events);
@@ -189,17 +189,17 @@ fn a_sweep_erases_what_is_below_the_floor_in_steps_and_nothing_else() {
     assert_eq!((kinds(&disk, 1), kinds(&disk, 2)), (512, 1), "the alias, too");
     assert_eq!(page(&disk).first().map(String::as_str), Some("message 513"));
     assert_sound(&disk);
-    // Without floors there is nothing to do.
+    // Without cutoffs there is nothing to do.
     assert_eq!(sweep(&mut disk.clone(), 0), [Some(Swept::All)]);
     let swept = disk.commit(&Batch::default()).swept;
     assert_eq!(swept, None);
 }
 
 #[test]
-fn what_comes_below_a_floor_that_few_disks_have_is_erased_by_the_next_sweep() {
+fn late_expired_message_is_erased_by_next_sweep() {
     let mut disk = Disk::default();
     disk.append(&[(log(1), floor(1, 10, MS + 5))]);
-    // Three events of one message: they get no place, and their words stay for now.
+    // Three events of one message get no timeline entry, and their content stays for now.
     let done = disk.append(&[(log(1), message(2, 50, 3)), (log(2), message(1, 20, 3))]);
     assert_eq!(done.outcomes, [Outcome::Below, Outcome::Below]);
     disk.append(&[(log(2), message(2, 40, 3))]);
@@ -216,7 +216,7 @@ fn what_comes_below_a_floor_that_few_disks_have_is_erased_by_the_next_sweep() {
 }
 
 #[test]
-fn a_new_holder_of_a_slot_takes_the_word_of_the_old_one_along() {
+fn new_holder_drops_counts_of_old_disk() {
     let mut disk = Disk::default();
     let slot = |server| SlotHolder {
         slot: Slot::new("s2").unwrap(),
@@ -235,9 +235,9 @@ fn a_new_holder_of_a_slot_takes_the_word_of_the_old_one_along() {
 }
 
 proptest! {
-    /// Whatever order logs arrive in, and in however many batches: one timeline, one sum.
+    /// Any arrival order and batching of the logs gives the same timeline and checksum.
     #[test]
-    fn the_order_of_arrival_leaves_no_trace(
+    fn arrival_order_does_not_matter(
         said in prop::collection::vec((1u128..4, 1u64..200, 1u64..6), 1..40),
         cuts in prop::collection::vec(1usize..6, 40),
         order in prop::collection::vec(0u128..4, 40),
@@ -254,7 +254,7 @@ proptest! {
             .collect();
         let mut straight = Disk::default();
         straight.append(&whole);
-        // Drawn from the logs by turns, in small batches.
+        // Interleave the logs in small batches.
         let mut mixed = Disk::default();
         let mut rest = logs.clone();
         let mut turn = order.iter().cycle().zip(cuts.iter().cycle());

@@ -1,4 +1,4 @@
-//! What lost is erased when its winner is on a majority of disks, and not before.
+//! A superseded write is erased once its winner is replicated, and not before.
 
 use std::sync::Arc;
 
@@ -40,7 +40,7 @@ fn topic(text: &str) -> Body {
 }
 
 #[test]
-fn a_write_that_lost_is_erased_once_its_winner_is_replicated() {
+fn superseded_write_is_erased_once_winner_is_replicated() {
     let mut disk = Disk::default();
     write(&mut disk, 1, &topic("old"));
     write(&mut disk, 2, &topic("new"));
@@ -60,7 +60,7 @@ fn a_write_that_lost_is_erased_once_its_winner_is_replicated() {
 }
 
 #[test]
-fn a_write_that_comes_late_and_loses_is_the_one_erased() {
+fn late_superseded_write_is_erased() {
     let mut disk = Disk::default();
     write(&mut disk, 5, &topic("new"));
     write(&mut disk, 4, &topic("old, from a server that was cut off"));
@@ -69,7 +69,7 @@ fn a_write_that_comes_late_and_loses_is_the_one_erased() {
 }
 
 #[test]
-fn of_several_creations_of_a_room_the_earliest_stays() {
+fn earliest_room_creation_is_kept() {
     let mut disk = Disk::default();
     for stamp in [7, 3, 9] {
         write(&mut disk, stamp, &RoomCreate { name: "lobby".into() }.into());
@@ -79,7 +79,7 @@ fn of_several_creations_of_a_room_the_earliest_stays() {
 }
 
 #[test]
-fn a_step_erases_so_many_and_the_next_goes_on_after_them() {
+fn compaction_resumes_in_bounded_steps() {
     let mut disk = Disk::default();
     let all = TIDY_STEP as u64 + 3;
     for stamp in 1..=all {

@@ -1,4 +1,4 @@
-//! What an event says.
+//! Event bodies.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,18 +7,18 @@ use crate::types::id::{AccountId, EventId, Generation, Origin, ServerId, Slot};
 use crate::types::manner::Manner;
 use crate::types::vector::Vector;
 
-/// The most bytes that a message's text may have.
+/// The maximum length of a message's text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 16 * 1024;
-/// The most bytes that an event's body may have: a text and the names around it.
+/// The maximum size of an event's body in bytes: a text plus the names around it.
 pub const BODY_BYTES_MAX: usize = TEXT_BYTES_MAX + 1024;
-/// The most accounts that a message may name.
+/// The maximum number of accounts that a message may mention.
 pub const MENTIONS_MAX: usize = 16;
-/// The most changes of who may read a room that a message may name.
+/// The maximum number of access changes that a message may depend on.
 pub const ACCESS_MAX: usize = 16;
 
 macro_rules! bodies {
     ($($(#[$doc:meta])* $number:literal $name:ident { $($(#[$fdoc:meta])* $field:ident: $type:ty),* $(,)? })*) => {
-        /// What an event says.
+        /// The decoded body of an event.
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub enum Body {
             $($(#[$doc])* $name($name),)*
@@ -59,7 +59,7 @@ macro_rules! bodies {
                 }
             }
 
-            /// The inverse; `None` for an unknown kind or bytes that are no such body.
+            /// Decodes a body. Returns `None` for an unknown kind or malformed bytes.
             pub fn decode(kind: u16, bytes: &[u8]) -> Option<Self> {
                 match kind {
                     $($number => postcard::from_bytes(bytes).ok().map(Self::$name),)*
@@ -71,65 +71,66 @@ macro_rules! bodies {
 }
 
 bodies! {
-    /// The first event of every log: whose it is. Written with the run's first other event.
+    /// The first event of every log, which identifies its server. It is written together with the
+    /// run's first other event.
     1 Boot {
         /// The disk.
         server: ServerId,
-        /// Its place in the configuration.
+        /// The server's name in the configuration.
         slot: Slot,
-        /// Which certificate of that slot.
+        /// The generation of its certificate.
         generation: Generation,
-        /// The run before on this disk, and how much of it was on the disk at this start.
+        /// The previous run on this disk, and how much of its log the disk held at startup.
         prev: Option<(Origin, u64)>,
         /// Where it listens.
         addr: String,
     }
     /// A message to a room.
     2 Msg {
-        /// The writer's name at that moment.
+        /// The sender's name at the time.
         nick: String,
-        /// What was said: 1 to [`TEXT_BYTES_MAX`] bytes.
+        /// The text: 1 to [`TEXT_BYTES_MAX`] bytes.
         text: String,
     }
-    /// A message to one person.
+    /// A direct message to one user.
     3 Direct {
-        /// The writer's name at that moment.
+        /// The sender's name at the time.
         nick: String,
-        /// To whom.
+        /// The recipient.
         to: AccountId,
-        /// The target's name at that moment.
+        /// The recipient's name at the time.
         to_nick: String,
-        /// What was said.
+        /// The text.
         text: String,
     }
     /// The actor joined the room.
     4 Join {
-        /// His name.
+        /// The actor's name.
         nick: String,
     }
     /// The actor left the room.
     5 Leave {
-        /// His name.
+        /// The actor's name.
         nick: String,
     }
-    /// The actor put somebody out of the room.
+    /// The actor kicked a user from the room.
     6 Kick {
         /// The actor's name.
         nick: String,
         /// Who was kicked.
         account: AccountId,
-        /// The kicked one's name.
+        /// The kicked user's name.
         account_nick: String,
-        /// Why; may be empty.
+        /// The reason, which may be empty.
         reason: String,
     }
-    /// The actor made somebody op of the room, or took it from him.
+    /// The actor granted or removed the moderator role.
     7 Role {
         /// The actor's name.
         nick: String,
-        /// Whose role.
+        /// The user whose role changed.
         account: AccountId,
-        /// His name.
+        /// That user's name.
         account_nick: String,
         /// The new role.
         role: Rank,
@@ -141,34 +142,36 @@ bodies! {
         /// The topic; may be empty.
         text: String,
     }
-    /// The room exists from now on; the actor of the smallest key is its founder.
+    /// Creates the room. The actor of the event with the smallest key is its founder.
     9 RoomCreate {
         /// The name as its creator wrote it.
         name: String,
     }
-    /// The actor goes by this name from now on.
+    /// The actor changed their name.
     10 Nick {
-        /// The name asked for.
+        /// The requested name.
         nick: String,
         /// The name shown before; empty for a new account.
         before: String,
     }
-    /// The actor has read a conversation as far as this; under
-    /// [`RoomId::unattended`](crate::types::id::RoomId::unattended), programs were shown it.
+    /// The actor's read marker in a conversation. Under
+    /// [`RoomId::unattended`](crate::types::id::RoomId::unattended), it records what was delivered
+    /// to unattended clients.
     11 Mark {
         /// What was read.
         seen: Vector,
     }
-    /// How long the room's messages are kept.
+    /// Sets the room's retention policy.
     12 Keep {
         /// The actor's name.
         nick: String,
         /// The policy.
         keep: Retention,
     }
-    /// The room's messages of ids up to this moment are gone. A server writes this, and no person.
+    /// Advances the room's retention cutoff: messages with ids up to this time have expired.
+    /// Written by a server, not by a user.
     13 Floor {
-        /// Unix milliseconds.
+        /// The cutoff in Unix milliseconds.
         ms: u64,
     }
 }
@@ -197,21 +200,22 @@ impl super::Event {
     }
 }
 
-/// What may stand behind the fields of a [`Msg`] or a [`Direct`]. A program of the first release reads the
-/// fields and no further, so a line grows at its end: what is new goes behind what is here.
+/// Optional fields that follow those of a [`Msg`] or a [`Direct`]. Programs of the first release
+/// ignore trailing bytes, so messages grow at the end. Add new fields last.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub struct Besides {
-    /// The accounts that it names, up to [`MENTIONS_MAX`], as the accepting server understood the names.
+    /// The mentioned accounts, up to [`MENTIONS_MAX`], as resolved by the accepting server.
     pub mentions: Vec<AccountId>,
-    /// For a direct message or one in a private room: the last changes of who may read it, up to [`ACCESS_MAX`], as
-    /// far as the accepting server knew them. A server that lacks one of these does not show the message yet.
+    /// For a direct message or one in a private room: the latest access changes known to the
+    /// accepting server, up to [`ACCESS_MAX`]. A server withholds the message until it has all of
+    /// them.
     pub access: Vec<EventId>,
-    /// How it is meant.
+    /// Whether it is an ordinary message, an action or a notice.
     pub manner: Manner,
 }
 
 impl Besides {
-    /// The bytes written in [`Event::body`](super::Event::body) behind those of the [`Body`].
+    /// The bytes appended to the [`Body`] in [`Event::body`](super::Event::body).
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = crate::types::written(&self.mentions);
         let is_said = self.manner == Manner::Said;
@@ -224,7 +228,7 @@ impl Besides {
         bytes
     }
 
-    /// The inverse. It may end after any of its fields, and go on behind the last.
+    /// Decodes the fields. The input may end after any field or continue past the last.
     pub(super) fn decode(bytes: &[u8]) -> Self {
         let Ok((mut mentions, rest)) = postcard::take_from_bytes::<Vec<AccountId>>(bytes) else {
             return Self::default();
@@ -233,7 +237,7 @@ impl Besides {
         let (mut access, rest) =
             postcard::take_from_bytes::<Vec<EventId>>(rest).unwrap_or_default();
         access.truncate(ACCESS_MAX);
-        // A manner that only newer servers know counts as something said, and the text keeps its mark.
+        // An unknown manner is treated as an ordinary message, whose text keeps its prefix.
         let manner = postcard::from_bytes(rest).unwrap_or_default();
         Self { mentions, access, manner }
     }
@@ -247,7 +251,7 @@ mod tests {
     use crate::types::id::Log;
 
     #[test]
-    fn a_message_names_people_behind_its_body_which_reads_as_before() {
+    fn mentions_follow_the_body_compatibly() {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "@bob tea?".into() });
         let besides = Besides { mentions: vec![AccountId::new(7)], ..Besides::default() };
         let plain = Event { body: body.encode(), ..event(1) };
@@ -262,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_names_who_was_put_out_behind_the_people_it_calls() {
+    fn access_changes_follow_the_mentions() {
         let body = Body::Msg(Msg { nick: "ann".into(), text: "tea?".into() });
         let kick = EventId { log: Log::of(Origin::new(9)), seq: 300 };
         let besides = Besides { access: vec![kick], ..Besides::default() };
@@ -273,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_tells_how_it_is_meant_behind_all_that() {
+    fn manner_follows_the_access_changes() {
         let (nick, text) = (String::from("ann"), String::from("/me waves"));
         let (to, to_nick) = (AccountId::new(7), String::from("bob"));
         let direct = Direct { nick: nick.clone(), to, to_nick, text: text.clone() };

@@ -1,23 +1,24 @@
-//! What an event changes, if a feature says how.
+//! Changes to state that features define.
 
 use serde::{Deserialize, Serialize};
 
-/// Changes something that a feature keeps about a room or a person. It says itself how two changes
-/// merge, so that a server keeps and merges it without knowing the feature.
+/// Changes a value that a feature stores about a room or a user. It carries its own merge rule, so
+/// a server can store and merge it without knowing the feature.
 ///
-/// Features write it by `Turn::change`. It is no [`Body`](super::Body): programs match that one to the last
-/// variant. It is written only while all servers know it: see `Node::append_change`.
+/// Features write it with `Turn::change`. It is not a [`Body`](super::Body), because programs match
+/// that enum exhaustively. It is written only when all servers support it: see
+/// `Node::append_change`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Change {
     /// The actor's name.
     pub nick: String,
-    /// The feature's number. It stands on disks, so no other feature ever gets it.
+    /// The feature's number. It is stored on disk, so it must never be reused.
     pub feature: u16,
-    /// What it is about, in the event's room: an account's or a message's id, or 0 for the room itself.
+    /// The subject within the event's room: an account id, a message id, or 0 for the room itself.
     pub about: u128,
-    /// Which of two changes of the same thing counts.
+    /// Which of two changes to the same value wins.
     pub merge: Merge,
-    /// The new value, as the feature writes it.
+    /// The new value, encoded by the feature.
     #[serde(with = "serde_bytes")]
     pub value: Vec<u8>,
 }
@@ -31,18 +32,19 @@ impl Change {
         crate::types::written(self)
     }
 
-    /// The feature that a change with these bytes is of; 0, which is none, if that cannot be read.
+    /// The feature number in an encoded change, or 0 (no feature) if it is malformed.
     pub(crate) fn feature_of(body: &[u8]) -> u16 {
         postcard::take_from_bytes::<(&str, u16)>(body).map_or(0, |((_nick, feature), _)| feature)
     }
 }
 
-/// Which of two changes of the same thing counts. There is no third way: servers in use could not read such a change.
+/// Which of two changes to the same value wins. No third rule can be added, because released
+/// servers could not decode it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Merge {
-    /// The one with the largest [`Key`](crate::types::time::Key): a value that may change again.
+    /// The largest [`Key`](crate::types::time::Key) wins, for values that may change again.
     Last,
-    /// The one with the smallest [`Key`](crate::types::time::Key): whoever was first keeps it.
+    /// The smallest [`Key`](crate::types::time::Key) wins, so the first writer keeps the value.
     First,
 }
 
@@ -53,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_change_is_read_back_and_is_no_body_that_programs_know() {
+    fn change_round_trips_and_is_not_a_body() {
         let change = Change {
             nick: "ann".into(),
             feature: 7,
@@ -63,7 +65,7 @@ mod tests {
         };
         let written = Event { kind: Change::KIND, body: change.encode(), ..event(1) };
         assert_eq!((written.change(), written.body()), (Some(change), None));
-        // The bytes that lie on disks.
+        // The on-disk encoding.
         assert_eq!(written.body, [3, b'a', b'n', b'n', 7, 9, 1, 3, 1, 2, 3]);
         assert_eq!([&written.body[..], &[9]].map(Change::feature_of), [7, 0]);
         let other = Event { kind: Msg::KIND, ..written.clone() };

@@ -1,20 +1,21 @@
-//! What is kept of a room as a whole: how long its messages stay, and who looks after it.
+//! Room-level settings: the retention policy and member roles.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The most messages that a room may be told to keep. To set its floor, the places of all of them are read.
+/// The largest message count that a retention policy may specify. Computing the cutoff reads the
+/// keys of that many messages.
 pub const KEEP_MESSAGES_MAX: u64 = 1_000_000;
 
-/// How long a room's messages are kept; zero: for ever.
+/// A room's retention policy. Zero means no limit.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub struct Retention {
-    /// Milliseconds.
+    /// The maximum age in milliseconds.
     pub age_ms: u64,
-    /// How many messages: the newest ones.
+    /// The maximum number of messages. The newest are retained.
     pub messages: u64,
 }
 
@@ -25,17 +26,17 @@ impl Retention {
     }
 }
 
-/// What somebody may do in a room.
+/// A user's role in a room.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub enum Rank {
-    /// Talk.
+    /// An ordinary member.
     #[default]
     Member,
-    /// Look after the room: [`crate::chat::access`] says how.
+    /// A moderator. [`crate::chat::access`] defines the permissions.
     Op,
-    /// Made the room; always an op.
+    /// The room's creator, who is always a moderator.
     Founder,
 }
 
@@ -60,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn ranks_are_told_in_words() {
+    fn ranks_display_as_words() {
         let ranks = [Rank::Member, Rank::Op, Rank::Founder].map(|rank| rank.to_string());
         assert_eq!(ranks, ["member", "op", "founder"]);
     }

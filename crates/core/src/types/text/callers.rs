@@ -1,11 +1,11 @@
-//! Who is called by what stands in a text: names and words, each as a whole word in any script.
+//! Matches mentions: names and highlight words, as whole words in any script.
 
 use std::collections::BTreeMap;
 
 use super::Wanted;
 
-/// A letter as it is compared: small and capital ones are the same, also the two small s of Greek and the
-/// three i of Turkish.
+/// Case-folds a letter for comparison. Both Greek lowercase sigmas are equal, as are the Turkish
+/// variants of i.
 pub fn folded(c: char) -> impl Iterator<Item = char> {
     let c = match c {
         'İ' | 'ı' => 'i',
@@ -15,22 +15,21 @@ pub fn folded(c: char) -> impl Iterator<Item = char> {
     c.to_lowercase()
 }
 
-/// The most people that are looked for in a text.
+/// The maximum number of user names searched for in a text.
 pub const PEOPLE_MAX: usize = 2000;
-/// The most letters that a name or a word may have. Longer ones are not looked for.
+/// The maximum length of a name or word, in characters. Longer ones are ignored.
 pub const CALLER_CHARS_MAX: usize = 100;
 
-/// The names and words that are looked for in a text.
+/// The names and highlight words to search for in a text.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Callers {
-    /// Where to go on from a place within a name, by the next letter. All names begin at place 0, and two names that
-    /// begin alike share their places.
+    /// The edges of a trie, by node and letter. The root is node 0.
     next: BTreeMap<(usize, char), usize>,
-    /// What ends at a place.
+    /// The nodes at which a name ends.
     ends: BTreeMap<usize, Called>,
 }
 
-/// Who is called.
+/// Who is mentioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Called {
     Me,
@@ -38,7 +37,7 @@ pub(super) enum Called {
 }
 
 impl Callers {
-    /// My name, the words that call me as it does, and the names of others.
+    /// Creates a matcher from the reader's name, their highlight words and other users' names.
     pub fn new<'w, 'p>(
         me: &str,
         words: impl IntoIterator<Item = &'w str>,
@@ -66,7 +65,7 @@ impl Callers {
     }
 }
 
-/// The letters of a name or a word as they are compared; `None`: nobody looks for it.
+/// The folded letters of a name or word, or `None` if it is not searched for.
 pub(super) fn letters_of(name: &str) -> Option<impl Iterator<Item = char>> {
     let name = name.trim().trim_start_matches('@');
     let is_wanted = !name.is_empty() && name.chars().count() <= CALLER_CHARS_MAX;
@@ -74,7 +73,7 @@ pub(super) fn letters_of(name: &str) -> Option<impl Iterator<Item = char>> {
 }
 
 impl Wanted for &Callers {
-    /// The longest name.
+    /// Finds the longest match.
     fn find(&mut self, text: &str, steps: &mut usize) -> Option<(usize, Called)> {
         let mut place = 0;
         let mut found = None;
@@ -95,7 +94,7 @@ impl Wanted for &Callers {
     }
 }
 
-/// Whether a word goes on from its first or last letter into what stands beside it.
+/// Whether a word continues past its first or last letter into the adjacent text.
 pub(super) fn goes_on(edge: char, mut beside: impl Iterator<Item = char>) -> bool {
     let is_letter = |c: char| (c.is_alphanumeric() || c == '_') && !is_unspaced(c);
     match beside.next() {
@@ -106,7 +105,7 @@ pub(super) fn goes_on(edge: char, mut beside: impl Iterator<Item = char>) -> boo
     }
 }
 
-/// Letters of scripts in which other words follow without a blank: a name is whole wherever it stands.
+/// Whether a letter's script has no spaces between words, so that a name matches anywhere.
 fn is_unspaced(c: char) -> bool {
     matches!(c,
         // Thai, Lao, Tibetan, Burmese; Khmer.
@@ -116,9 +115,9 @@ fn is_unspaced(c: char) -> bool {
         | '\u{20000}'..='\u{3ffff}' | '\u{ac00}'..='\u{d7a3}')
 }
 
-/// Marks that are no letters and make another one, or another emoji, of the one before them.
+/// Whether a character modifies the preceding letter or emoji.
 fn changes_letter(c: char) -> bool {
-    // Nukta and virama stand at the same places in the blocks of the Indian scripts.
+    // Nukta and virama have the same offsets in the blocks of all Indian scripts.
     let is_indian = matches!(c, '\u{900}'..='\u{d7f}') && matches!(u32::from(c) % 128, 0x3c | 0x4d);
     is_indian
         || matches!(c,

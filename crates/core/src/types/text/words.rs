@@ -1,4 +1,5 @@
-//! The words of many people, looked for in a text all at once. Each is found where it calls whoever wants it.
+//! Searches a text for the highlight words of many users at once. A word is found exactly where it
+//! would mention its user.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -6,27 +7,28 @@ use std::ops::Bound;
 use super::callers::{Called, folded, goes_on, letters_of};
 use super::{Reader, Wanted};
 
-/// The most letters of a text that are compared with words. A text that needs more is no conversation.
+/// The maximum number of letters compared per text. A text that needs more is not normal
+/// conversation.
 const LOOKS_MAX: usize = 5000;
-/// The most words that are found in a text.
+/// The maximum number of words found in one text.
 const FOUND_MAX: usize = 64;
 
-/// See the module.
+/// An index of the highlight words of all users.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Default)]
 pub(crate) struct Words {
-    /// As they are compared, with the number of each, from 1 in the order in which they came.
+    /// The folded words, numbered from 1 in insertion order.
     numbers: BTreeMap<String, usize>,
 }
 
 impl Words {
-    /// Takes in a word. One that is here keeps its number.
+    /// Adds a word. An existing word keeps its number.
     pub(crate) fn insert(&mut self, word: &str) {
         let Some(letters) = letters_of(word) else { return };
         let next = self.numbers.len() + 1;
         self.numbers.entry(letters.collect()).or_insert(next);
     }
 
-    /// The number of the last one that came; 0: there is none.
+    /// The highest number assigned, or 0 if there is none.
     pub(crate) fn last(&self) -> usize {
         self.numbers.len()
     }
@@ -36,7 +38,7 @@ impl Words {
         self.numbers.get(&letters_of(word)?.collect::<String>()).copied()
     }
 
-    /// The numbers of those that call somebody in a text.
+    /// The numbers of the words that occur in a text.
     pub(crate) fn within(&self, text: &str) -> Vec<usize> {
         if self.numbers.is_empty() {
             return Vec::new();
@@ -56,7 +58,8 @@ struct Search<'a> {
 }
 
 impl Wanted for Search<'_> {
-    /// Notes all words that begin there. Others may begin within them, so the text goes on behind the first letter.
+    /// Records all words that start here. Others may start inside them, so the search continues
+    /// after the first letter.
     fn find(&mut self, text: &str, _: &mut usize) -> Option<(usize, Called)> {
         let mut begun = String::new();
         for (at, c) in text.char_indices() {
@@ -100,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_that_is_all_words_is_looked_at_only_so_far() {
+    fn search_effort_is_bounded() {
         let many: Vec<String> = (0..99).map(|n| format!("w{n}")).collect();
         let words = words(&many.iter().map(String::as_str).collect::<Vec<_>>());
         assert_eq!(words.within(&many.join(" ")).len(), FOUND_MAX);
@@ -109,7 +112,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_word_is_found_where_it_calls(
+        fn index_agrees_with_mention_matcher(
             word in "(a|b|ab|a b|é|王){1,3}",
             text in "(a|b|A| |@|-|é|王|`|http://a|\n){0,12}",
         ) {

@@ -1,4 +1,4 @@
-//! What a client is told.
+//! The items that a server sends to a client.
 
 use std::fmt;
 use std::sync::Arc;
@@ -15,33 +15,34 @@ use crate::types::vector::Vector;
 use crate::wire::wire;
 
 wire! {
-    /// What a client is told. Answers of the first release have types here, also those of features: a server looks into
-    /// them on their way (`chat/sessions/expected.rs`), and programs are handed them as they are. What is new to tell
-    /// comes as an [`Item::Fact`].
+    /// An item sent to a client. Responses from the first release, including those of features,
+    /// have their own types here, because the server inspects them on their way
+    /// (`chat/sessions/expected.rs`) and applications receive them unchanged. Everything newer is
+    /// an [`Item::Fact`].
     pub enum Item {
         /// The answer to the attach.
         1 => Welcome(Welcome),
-        /// A request was refused, or the session is at fault.
+        /// A request was rejected, or the session made an error.
         2 => Refused(Refused),
-        /// A request was carried out.
+        /// A request succeeded.
         3 => Done(Plain),
         /// A message is on the disk (or on enough disks).
         4 => Sent(Sent),
-        /// Messages answered as stored are on a majority of disks now.
+        /// Messages acknowledged as stored are now on a majority of disks.
         5 => Replicated(Replicated),
         /// A room is open.
         6 => RoomOpened(RoomOpened),
-        /// A room was closed by somebody else.
+        /// A room was closed from outside this session.
         7 => RoomClosed(RoomClosed),
-        /// Something happened in a room, or a direct message came.
+        /// A timeline entry of a room, or a direct message.
         8 => Event(Shown),
         /// A page of the timeline.
         9 => Page(Page),
-        /// The rooms.
+        /// The list of rooms.
         10 => Rooms(RoomList),
-        /// A room's participants.
+        /// A room's members.
         11 => Participants(Participants),
-        /// The account goes by this name now.
+        /// The account's new name.
         12 => Named(Named),
         /// The topic.
         13 => TopicIs(TopicIs),
@@ -49,25 +50,27 @@ wire! {
         14 => Status(Status),
         /// A newer token; it covers everything sent before it.
         15 => Token(TokenBytes),
-        /// Lines of this room were dropped because this client is slow: read the room again.
+        /// Entries of this room were dropped because the client is slow. It should refetch the
+        /// room.
         16 => Gap(Gap),
-        /// Attach to another server, one of these if possible: this one stops, or has more clients
-        /// than they.
+        /// The client should attach to another server, preferably one of these, because this one is
+        /// stopping or more heavily loaded.
         17 => Leaving(Moving),
         /// The answer to a ping.
         18 => Pong(Pong),
-        /// How far a verification is, or what it found.
+        /// The progress or result of a verification.
         19 => Verified(Verified),
-        /// A message that was there comes once more, and earlier in the timeline: a server that
-        /// was away took it first. Whoever was told it is not told again.
+        /// A known message moved earlier in the timeline, because a server that was unreachable had
+        /// accepted it first. Clients that have it do not deliver it again.
         20 => Moved(Moved),
-        /// Something that came after the first release: what somebody asked to be told, or why he is refused something.
+        /// A feature update or a detailed rejection reason: everything added after the first
+        /// release.
         21 => Fact(Fact),
     }
 }
 
 impl Item {
-    /// Which request it answers; 0 for what nobody asked for.
+    /// The request that it answers, or 0 if it is unsolicited.
     pub fn request(&self) -> RequestId {
         match self {
             Self::Refused(item) => item.request,
@@ -94,8 +97,8 @@ impl Item {
         }
     }
 
-    /// What is said instead of an answer that is too long for a frame: whoever asked must not wait
-    /// for ever.
+    /// The rejection that replaces a response too long for a frame, so that the client does not
+    /// wait forever.
     pub fn too_long(&self) -> Self {
         Self::Refused(Refused {
             request: self.request(),
@@ -106,18 +109,17 @@ impl Item {
     }
 }
 
-/// Something that a feature tells. The wire knows its number and its bytes; what they mean stands in
-/// `chat/features`.
+/// An encoded feature update. The code in `chat/features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Fact {
-    /// Which fact.
+    /// The type of the update.
     pub number: u16,
-    /// As the feature writes it.
+    /// The payload, encoded by the feature.
     #[serde(with = "serde_bytes")]
     pub what: Vec<u8>,
 }
 
-/// Without what it says: that may be a token, or the secret of a link.
+/// Omits the payload, which may contain a token or a link's secret.
 impl fmt::Debug for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Fact(number {}, {} bytes)", self.number, self.what.len())
@@ -139,20 +141,20 @@ pub struct Welcome {
     pub servers: Vec<ServerAddr>,
     /// The account.
     pub account: AccountId,
-    /// The name it goes by.
+    /// The account's name.
     pub nick: String,
-    /// The server's clock, unix milliseconds: message ids are made from it.
+    /// The server's clock in Unix milliseconds, from which message ids are generated.
     pub clock_ms: u64,
     /// The account's token.
     #[serde(with = "serde_bytes")]
     pub token: Vec<u8>,
-    /// Rooms asked for that this session is no longer in, and why.
+    /// Requested rooms that this session is no longer in, with the reasons.
     pub closed: Vec<RoomClosed>,
     /// Rooms that are open now.
     pub rooms: Vec<OpenedRoom>,
-    /// Events that the cursor covers and this server could not get in time, by the log's origin: keep what you have.
-    /// For a log that exists twice (`FORK`) this is at least 1: what the server has under the same names may be
-    /// something else.
+    /// Events that the cursor covers but that this server could not fetch in time, by origin. The
+    /// client should keep what it has. For a forked log (`FORK`) the count is at least 1, since the
+    /// server may hold different events under the same ids.
     pub stale: Vec<(Origin, u64)>,
 }
 
@@ -163,52 +165,52 @@ pub struct OpenedRoom {
     pub id: RoomId,
     /// Its name as its founder wrote it.
     pub name: String,
-    /// When it was opened: to be repeated in [`Opened`](super::Opened).
+    /// When it was opened. The client repeats this in [`Opened`](super::Opened).
     pub since: Hlc,
     /// The topic; empty if none.
     pub topic: String,
 }
 
-/// What went wrong, for programs. Those of the first release drop the connection over a code that they do not know, so
-/// no other one is ever added: what is new is said by a [`Why`](super::Why).
+/// A machine-readable error code. Programs of the first release drop the connection on an unknown
+/// code, so none may be added. New reasons go in [`Why`](super::Why).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Code {
-    /// The request is wrong in itself.
+    /// The request is invalid.
     Invalid,
-    /// No such room, person or nick.
+    /// No such room, user or nick.
     Unknown,
-    /// Not allowed to.
+    /// Permission denied.
     Forbidden,
     /// Kicked out of the room.
     Kicked,
-    /// Too much or too fast: after `retry_ms`, again.
+    /// Rate limited or overloaded. Retry after `retry_ms`.
     Busy,
-    /// The server's clock is off: it takes no writes; another server may.
+    /// The server's clock is wrong, so it rejects writes. Another server may accept them.
     ClockSkew,
     /// The server is not ready (still catching up, or stopping): try another one.
     NotReady,
-    /// The token is not of this cluster.
+    /// The token does not belong to this cluster.
     BadToken,
-    /// A message of that id exists with another content.
+    /// A message with that id exists with different content.
     Conflict,
     /// The message id's time is in the future.
     BadMid,
-    /// The first frame was no attach, or another breach of the protocol: the session ends.
+    /// The first frame was not an attach, or the protocol was otherwise violated. The session ends.
     Protocol,
     /// The disk refuses writes.
     Storage,
-    /// The message is older than what the room keeps.
+    /// The message is older than the room's retention limit.
     Expired,
 }
 
-/// A request that was not carried out, definitely: nothing was changed.
+/// A rejected request. It definitely changed nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Refused {
-    /// Which; 0 for the session as a whole.
+    /// The request, or 0 for the session as a whole.
     pub request: RequestId,
-    /// For programs.
+    /// The machine-readable code.
     pub code: Code,
-    /// For people: what was wrong and what to do.
+    /// A message for the user: what was wrong and what to do.
     pub reason: String,
     /// When to try again, for [`Code::Busy`].
     pub retry_ms: u32,
@@ -217,23 +219,23 @@ pub struct Refused {
 /// The state of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sent {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// The message.
     pub mid: Mid,
     /// Its room.
     pub room: RoomId,
-    /// Its place in the timeline.
+    /// Its position in the timeline.
     pub key: Key,
-    /// How safe it is.
+    /// Its durability level.
     pub level: Level,
     /// On how many voters' disks it is known to be.
     pub replicas: u16,
-    /// Whom a direct message went to: the account that its nick meant.
+    /// For a direct message, the account that the recipient's nick resolved to.
     pub to: Option<AccountId>,
 }
 
-/// These are on a majority of disks now.
+/// Messages that are now on a majority of disks.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Replicated {
     /// The messages and on how many voters' disks each is.
@@ -243,54 +245,54 @@ pub struct Replicated {
 /// A room is open.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomOpened {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// The room.
     pub room: OpenedRoom,
-    /// Its last messages at this moment, oldest first; what happens later follows.
+    /// Its most recent messages, oldest first. Later entries follow as events.
     pub lines: Vec<Line>,
-    /// Whether they are all this side of a partition can know; see [`Page`].
+    /// Whether the messages are known to be complete. See [`Page`].
     pub complete: bool,
     /// Servers that cannot be reached now.
     pub unreachable: Vec<Slot>,
 }
 
-/// The session is out of a room.
+/// The session was removed from a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomClosed {
     /// The room.
     pub room: RoomId,
     /// Its name.
     pub name: String,
-    /// Why.
+    /// The reason.
     pub why: ClosedWhy,
 }
 
-/// Why a session is out of a room.
+/// Why a session was removed from a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ClosedWhy {
-    /// By whom and why.
+    /// The user was kicked.
     Kicked {
         /// The kicker's name.
         by: String,
-        /// May be empty.
+        /// The reason, which may be empty.
         reason: String,
     },
     /// Another session of the account left it.
     Left,
 }
 
-/// A line of a timeline: an event and whose log it is of.
+/// A timeline entry: an event and the origin of its log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Line {
-    /// The log's origin; with the event's stamp and number it gives the key.
+    /// The log's origin. With the event's timestamp and number, it forms the key.
     pub origin: Origin,
-    /// What happened.
+    /// The event.
     pub event: Arc<Event>,
 }
 
 impl Line {
-    /// Its place in the timeline.
+    /// Its position in the timeline.
     pub fn key(&self) -> Key {
         self.event.key(self.origin)
     }
@@ -301,46 +303,46 @@ impl Line {
     }
 }
 
-/// A line that just happened, or that the client had missed.
+/// A delivered timeline entry, either new or previously missed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Shown {
-    /// The line.
+    /// The entry.
     pub line: Line,
     /// Whether it is more than a second older than the newest shown in its room.
     pub late: bool,
 }
 
-/// A message that has another place now.
+/// A message that moved in the timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Moved {
-    /// The line in its place.
+    /// The entry at its new position.
     pub shown: Shown,
-    /// Where it was: a client whose cursor covers that was told it.
+    /// Its old position. A client whose cursor covers that already has the message.
     pub from: Key,
 }
 
 /// A page of a timeline.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Page {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// Messages, oldest first.
     pub lines: Vec<Line>,
     /// Whether older ones may exist here.
     pub more: bool,
-    /// Whether they are all that any server of the cluster had on its disk some seconds ago: this one
-    /// hears all others, knows what they hold, and has it on its own disk.
+    /// Whether the page has everything that any server had on disk a few seconds ago: this server
+    /// is linked to all others, knows what they hold, and has stored it.
     pub complete: bool,
     /// Servers that cannot be reached now.
     pub unreachable: Vec<Slot>,
 }
 
-/// The rooms.
+/// A list of rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RoomList {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
-    /// By name.
+    /// The rooms, sorted by name.
     pub rooms: Vec<RoomInfo>,
     /// Whether another item of the same request continues the list.
     pub more: bool,
@@ -353,98 +355,99 @@ pub struct RoomInfo {
     pub id: RoomId,
     /// Its name.
     pub name: String,
-    /// Empty if none.
+    /// The topic, or empty if there is none.
     pub topic: String,
-    /// How many take part.
+    /// The number of members.
     pub participants: u32,
     /// How many messages it holds.
     pub messages: u64,
-    /// How long it keeps them.
+    /// Its retention policy.
     pub keep: Retention,
 }
 
-/// Who takes part in a room.
+/// A room's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Participants {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// The room's name.
     pub room: String,
-    /// By account.
+    /// The members, sorted by account.
     pub people: Vec<Participant>,
     /// Whether another item of the same request continues the list.
     pub more: bool,
 }
 
-/// Somebody in a room.
+/// A user in a room.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Participant {
     /// The account.
     pub account: AccountId,
-    /// The name it goes by.
+    /// The account's name.
     pub nick: String,
     /// Member, op or founder.
     pub rank: Rank,
-    /// Whether it joined for good (or watches while a session lasts).
+    /// Whether the user has joined, as opposed to watching for one session.
     pub member: bool,
-    /// The servers its sessions with this room open are attached to; none: away.
+    /// The servers on which the user has this room open. Empty if they are away.
     pub servers: Vec<Slot>,
 }
 
-/// A name was given.
+/// The account was assigned a name.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Named {
-    /// Which request; 0 when somebody else's claim changed it.
+    /// The request that this answers, or 0 if another user's claim changed the name.
     pub request: RequestId,
-    /// The name the account goes by now.
+    /// The account's name now.
     pub nick: String,
-    /// The name it asked for, when that is held by somebody else.
+    /// The requested name, if another user holds it.
     pub taken: Option<String>,
 }
 
 /// A room's topic.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TopicIs {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// The room's name.
     pub room: String,
-    /// Empty if none.
+    /// The topic, or empty if there is none.
     pub topic: String,
 }
 
 /// An opaque token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct TokenBytes {
-    /// To be kept and shown at the next attach.
+    /// The token to save and present at the next attach.
     #[serde(with = "serde_bytes")]
     pub token: Vec<u8>,
-    /// What changed in what it covers of the client's rooms: the cursor may be raised by it.
+    /// The change in what it covers of the client's rooms. The client may advance its cursor by
+    /// this.
     pub vector: Vector,
 }
 
-/// Lines were dropped.
+/// A notification that entries were dropped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Gap {
-    /// In this room (or direct messages).
+    /// The affected room or direct conversation.
     pub room: RoomId,
-    /// None of them is below this: read back as far as here.
+    /// No dropped entry is before this key, so refetch back to here.
     pub since: Key,
-    /// With whom, if these are direct messages.
+    /// The other party, for a direct conversation.
     pub with: Option<AccountId>,
 }
 
-/// Where to go.
+/// Where a client should move.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Moving {
-    /// The other servers, those this one is linked to first; or the one that has fewer clients.
+    /// The other servers, starting with those linked to this one, or the one less loaded server.
     pub servers: Vec<ServerAddr>,
 }
 
 /// The answer to a ping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pong {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
     /// The server's clock, unix milliseconds.
     pub clock_ms: u64,

@@ -1,15 +1,15 @@
-//! What a client may ask and what it is told: the whole of what any gateway may do.
+//! The client protocol: every request and item that a gateway may carry.
 //!
-//! A gateway (over QUIC, TCP or WebSocket) turns its clients' bytes into [`Request`]s and [`Item`]s into
-//! bytes, and decides nothing. Items of one session keep program order: the answer to a later request
-//! comes after everything that its earlier requests put into the queues of this server's sessions.
+//! A gateway (QUIC, TCP or WebSocket) decodes its clients' bytes into [`Request`]s, encodes
+//! [`Item`]s, and decides nothing. A session's items keep program order: the response to a request
+//! comes after everything that the session's earlier requests queued for this server's sessions.
 //!
-//! - `names.rs`: names and texts, and what is wrong with them
-//! - `requests.rs`: what is asked
-//! - `items.rs`: what is told
-//! - `status.rs`: what a server sees of the cluster
-//! - `report.rs`: the same as scripts read it
-//! - `why.rs`: why something is refused
+//! - `validation.rs`: validation of names and texts
+//! - `requests.rs`: client requests
+//! - `items.rs`: what the server sends
+//! - `status.rs`: a server's view of the cluster
+//! - `report.rs`: the same as JSON for scripts
+//! - `reasons.rs`: rejection reasons
 
 mod names;
 mod requests;
@@ -30,9 +30,11 @@ pub use why::Why;
 pub const CLIENT_MINOR: u16 = 4;
 /// From this minor version on a server knows [`Request::Feature`].
 pub const FEATURES_SINCE: u16 = 1;
-/// From this minor version on a server takes a room's id for its name: see [`by_id`].
+/// The first minor version in which a server accepts a room's id in place of its name. See
+/// [`by_id`].
 pub const IDS_SINCE: u16 = 2;
-/// From this minor version on a server takes a client's name for joining and leaving a room, as for all other changes.
+/// The first minor version in which a server accepts idempotency ids for joining and leaving, as
+/// for all other changes.
 pub const JOINS_SINCE: u16 = 3;
 /// The first minor version of clients that are told about their bans and removals before the `Welcome`.
 pub const REMOVALS_SINCE: u16 = 4;

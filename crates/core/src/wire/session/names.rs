@@ -1,20 +1,21 @@
-//! Names and texts: how long they may be, and what is wrong with one, in words for its writer. And how a request
-//! names a room by its id.
+//! Validates names and texts with user-facing error messages, and encodes references to rooms by
+//! id.
 
 use crate::types::event::TEXT_BYTES_MAX;
 use crate::types::id::RoomId;
 use crate::types::visible::is_invisible;
 
-/// The most characters that a nick may have.
+/// The maximum length of a nick, in characters.
 pub const NICK_CHARS_MAX: usize = 32;
-/// The most characters that a room's name may have.
+/// The maximum length of a room's name, in characters.
 pub const ROOM_CHARS_MAX: usize = 64;
-/// The most bytes that may name a room in a request: as many as a name can have.
+/// The maximum length of a room reference in a request, in bytes. It equals that of the longest
+/// name.
 const ROOM_BYTES_MAX: usize = 4 * ROOM_CHARS_MAX;
-/// The most bytes that a topic or the reason of a kick may have.
+/// The maximum length of a topic or a kick reason, in bytes.
 pub const TOPIC_BYTES_MAX: usize = 1024;
 
-/// Why a name or a text is refused, in words for its writer.
+/// Validates a message's text and returns a user-facing error if it is empty or too long.
 pub fn check_text(text: &str) -> Result<(), String> {
     if text.is_empty() {
         return Err("the text is empty".into());
@@ -28,10 +29,10 @@ pub fn check_text(text: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether `name` can name a room: see the error for the rule.
+/// Validates a room name.
 ///
 /// # Errors
-/// What is wrong with it and what to do.
+/// What is wrong with it and how to fix it.
 pub fn check_room(name: &str) -> Result<(), String> {
     let chars = name.chars().count();
     if chars == 0 {
@@ -53,17 +54,18 @@ pub fn check_room(name: &str) -> Result<(), String> {
     name_chars(name, "room")
 }
 
-/// What a request says in the place of a room's name to mean the room of that id, whatever it is called by then.
+/// Builds a reference that a request can use instead of a room's name to address the room by id,
+/// whatever its name is by then.
 ///
-/// The name stands behind the id: a server that has not heard of the room yet makes it, and a refusal names it so. A
-/// name that leaves no space for the id goes alone.
+/// The name follows the id, so that a server that does not know the room yet can create it and a
+/// rejection can mention it. If the name leaves no space for the id, only the name is used.
 pub fn by_id(room: RoomId, name: &str) -> String {
     let said = format!("#{room} {name}");
     if said.len() <= ROOM_BYTES_MAX { said } else { name.to_owned() }
 }
 
-/// What a request says of a room: its id, if it goes by that, and its name. A name has no blanks, and never begins with
-/// `#`.
+/// Splits a room reference into its id, if it has one, and its name. A name has no spaces and never
+/// starts with `#`.
 pub fn id_and_name(said: &str) -> (Option<RoomId>, &str) {
     let by_id = said.strip_prefix('#').and_then(|said| said.split_once(' '));
     match by_id.map(|(room, name)| (room.parse::<RoomId>(), name)) {
@@ -72,10 +74,10 @@ pub fn id_and_name(said: &str) -> (Option<RoomId>, &str) {
     }
 }
 
-/// Whether `nick` can name a person.
+/// Validates a nick.
 ///
 /// # Errors
-/// What is wrong with it and what to do.
+/// What is wrong with it and how to fix it.
 pub fn check_nick(nick: &str) -> Result<(), String> {
     let chars = nick.chars().count();
     if chars == 0 {
@@ -119,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_names_a_room_by_its_id_unless_its_name_leaves_no_space_for_that() {
+    fn room_reference_has_id_unless_name_is_too_long() {
         let room = RoomId::new(7);
         for (name, id) in [("tea".to_owned(), Some(room)), ("😀".repeat(ROOM_CHARS_MAX), None)] {
             let said = by_id(room, &name);
@@ -129,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn no_room_can_be_called_as_another_one_is_named_by_its_id() {
+    fn room_name_cannot_look_like_a_reference() {
         assert!(check_room(&by_id(RoomId::new(7), "tea")).is_err());
         for said in ["tea", "#tea", "#tea pot", "#"] {
             assert_eq!(id_and_name(said), (None, said));

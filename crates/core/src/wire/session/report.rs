@@ -1,5 +1,5 @@
-//! What a server sees, as programs read it: `chatty status --json` and `/live.json`, which the page of the cluster
-//! shows. Scripts rely on the names.
+//! A server's status as JSON, for `chatty status --json` and the `/live.json` behind the cluster
+//! page. Scripts rely on the field names.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use super::{LinkStatus, RoomDigest, Status};
 
 const DAY_MS: i64 = 86_400_000;
 
-/// A server that was asked.
+/// The status of one queried server.
 #[derive(Clone, Debug, Serialize)]
 pub struct ServerReport {
     /// Its name.
@@ -32,7 +32,7 @@ pub struct ServerReport {
 pub struct Report {
     /// Its disk.
     pub disk: String,
-    /// How much that can be trusted.
+    /// The health of its disk.
     pub standing: String,
     /// Its run.
     pub origin: String,
@@ -42,7 +42,7 @@ pub struct Report {
     pub sessions: u32,
     /// Events that linked servers hold and that are not on its disk yet.
     pub lag: u64,
-    /// Whole days until its certificate ends, below 0 if that is past.
+    /// Whole days until its certificate expires, negative if it has expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub certificate_days_left: Option<i64>,
     /// Every other server.
@@ -73,12 +73,12 @@ pub struct RoomReport {
     pub room: String,
     /// Messages shown in it.
     pub messages: u64,
-    /// In hexadecimal.
+    /// The room's checksum in hexadecimal.
     pub digest: String,
 }
 
 impl ServerReport {
-    /// A server by this name and address, and what it answered, or why it did not.
+    /// Builds a report from a server's name, address and response or error.
     pub fn of(
         server: String,
         address: String,
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_that_ends_today_is_told_from_one_that_has_ended() {
+    fn days_left_is_negative_once_expired() {
         const DAY_MS: u64 = 86_400_000;
         let now = 100 * DAY_MS;
         let left = |ends_ms| days_left(ends_ms, now);

@@ -1,5 +1,5 @@
-//! What a client asks, and the words in it that programs use as well: where to ([`Target`]), how safe ([`Level`]),
-//! for good or not ([`Mode`], [`CloseMode`]).
+//! Client requests, and the types in them that applications also use: [`Target`], [`Level`],
+//! [`Mode`] and [`CloseMode`].
 
 use std::fmt;
 
@@ -12,17 +12,17 @@ use crate::wire::{Raw, wire};
 
 use super::id_and_name;
 
-/// The most lines in one page of history. Ask again for more.
+/// The maximum number of entries in one page of history.
 pub const PAGE_LINES_MAX: u32 = 500;
-/// The most rooms that one session may have open.
+/// The maximum number of rooms that one session may have open.
 pub const ROOMS_OPEN_MAX: usize = 256;
-/// The most lines that one request may mark as shown.
+/// The maximum number of entries that one request may mark as shown.
 pub const MARKS_MAX: usize = 512;
 
 /// Where a message goes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Target {
-    /// To everybody in the public room of that name, or of that id: see [`by_id`](super::by_id).
+    /// The room with this name or id. See [`by_id`](super::by_id).
     Room(String),
     /// To the holder of that nick.
     Nick(String),
@@ -31,7 +31,7 @@ pub enum Target {
 }
 
 impl Target {
-    /// The name of the room that it is; `None`: it is a person.
+    /// The room's name, or `None` if the target is a user.
     pub fn room_name(&self) -> Option<&str> {
         match self {
             Self::Room(said) => Some(id_and_name(said).1),
@@ -40,12 +40,12 @@ impl Target {
     }
 }
 
-/// How safe a message must be before the answer comes.
+/// The durability level that a message must reach before it is acknowledged.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize,
 )]
 pub enum Level {
-    /// Fsynced on the server that took it.
+    /// Fsynced on the server that accepted it.
     Stored,
     /// Fsynced on a majority of the voters' disks.
     #[default]
@@ -53,53 +53,53 @@ pub enum Level {
 }
 
 wire! {
-    /// What a client asks. The wire knows it as a number and bytes, which a feature in `chat/features` reads. Only
-    /// messages, and requests about the session or the server, have types here, for they belong to no feature. All that
-    /// is new in features comes as a [`Request::Feature`].
+    /// A client request. Most are a number and bytes that a feature in `chat/features` decodes.
+    /// Only messages and requests about the session or the server have types here, since they
+    /// belong to no feature. All newer feature requests are a [`Request::Feature`].
     pub enum Request {
         /// The first frame of a connection.
         1 => Attach(Attach),
-        /// Take part in a room.
+        /// Opens a room.
         2 => Open(Raw),
-        /// Stop taking part: leave for good, or just close it here.
+        /// Leaves a room, or closes it in this session only.
         3 => Close(Raw),
-        /// Say something.
+        /// Sends a message.
         4 => Send(Send),
-        /// Go by another name.
+        /// Changes the user's name.
         5 => Nick(Raw),
-        /// Ask for or set the topic.
+        /// Gets or sets a room's topic.
         6 => Topic(Raw),
-        /// Put somebody out of a room.
+        /// Kicks a user from a room.
         7 => Kick(Raw),
-        /// Make somebody op, or not.
+        /// Grants or removes the moderator role.
         8 => Role(Raw),
-        /// A page of the timeline.
+        /// Reads a page of history.
         9 => History(Raw),
-        /// The rooms.
+        /// Lists the rooms.
         10 => Rooms(Raw),
-        /// A room's participants.
+        /// Lists a room's members.
         11 => Who(Raw),
-        /// What the server sees of the cluster.
+        /// Returns the server's view of the cluster.
         12 => Status(Plain),
-        /// Are you there? Answered by a pong, in program order.
+        /// A liveness check, answered by a pong in program order.
         13 => Ping(Plain),
-        /// Lines that were shown.
+        /// Marks entries as shown.
         14 => Mark(Raw),
-        /// Goodbye: forget the session at once, without the grace of a lost connection.
+        /// Ends the session immediately, without the grace period of a lost connection.
         15 => Detach(Plain),
-        /// Read everything on the disk again and check it.
+        /// Verifies everything on the server's disk.
         16 => Verify(Plain),
-        /// Say how long a room's messages are kept.
+        /// Sets a room's retention policy.
         17 => Keep(Raw),
-        /// No person reads along here: direct messages shown still wait for one. Said before the
-        /// attach, and not answered.
+        /// Marks the session as unattended, so that direct messages delivered to it stay unread.
+        /// Sent before the attach and not answered.
         18 => Unattended(Plain),
-        /// Something of a feature, by its number: all that came after the first release.
+        /// A feature request, by number: everything added after the first release.
         19 => Feature(Asked),
     }
 }
 
-/// The first request of a connection but for [`Request::Unattended`].
+/// The first request of a connection, apart from [`Request::Unattended`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Attach {
     /// The client's [`CLIENT_MINOR`](super::CLIENT_MINOR).
@@ -108,23 +108,23 @@ pub struct Attach {
     /// is made.
     #[serde(with = "serde_bytes")]
     pub token: Vec<u8>,
-    /// The name to go by; `None` keeps the account's.
+    /// The name to use. `None` keeps the account's name.
     pub nick: Option<String>,
     /// What this client has seen: everything in its rooms that this covers. Empty: nothing.
     pub cursor: Vector,
-    /// The rooms it had open and since when, to go on where it was.
+    /// The rooms that the client had open and since when, to resume them.
     pub rooms: Vec<Opened>,
     /// Whether direct messages are shown by this client (they are then sent to it).
     pub direct: Direct,
 }
 
-/// Whether a session takes its account's direct messages.
+/// Whether a session receives its account's direct messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum Direct {
-    /// No: a program that only sends or asks.
+    /// It does not, as for a program that only sends or queries.
     #[default]
     Ignore,
-    /// Yes: new ones, and on a first attach those that wait.
+    /// It receives new ones, and unread ones at its first attach.
     Take,
 }
 
@@ -133,8 +133,8 @@ pub enum Direct {
 pub struct Opened {
     /// Its name.
     pub room: String,
-    /// When it was opened, as [`OpenedRoom::since`](super::OpenedRoom::since) told it. Whoever was put
-    /// out of the room since is out of it whatever stands here.
+    /// When it was opened, as reported by [`OpenedRoom::since`](super::OpenedRoom::since). A user
+    /// who was kicked since stays out regardless of this value.
     pub since: Hlc,
 }
 
@@ -143,50 +143,50 @@ pub struct Opened {
 pub enum Mode {
     /// Join: the account stays a member until it leaves or is kicked.
     Join,
-    /// A participant while the session lasts. Whoever was put out of the room joins it again first.
+    /// Watch for the duration of the session. A kicked user must join again first.
     Watch,
 }
 
 /// What becomes of the membership when a room is closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum CloseMode {
-    /// The account leaves; its other sessions are told. Done, too, if it has left already.
+    /// The account leaves, and its other sessions are notified. Succeeds if it has already left.
     Leave,
     /// Only this session closes the room.
     Keep,
 }
 
-/// Says something. If a client repeats this on one connection before it is answered, only the last request is answered.
+/// Sends a message. If a client repeats it on one connection before the response, only the last
+/// request is answered.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Send {
     /// Answered by [`Sent`](super::Sent).
     pub request: RequestId,
-    /// Where to.
+    /// The recipient.
     pub to: Target,
-    /// The message's name: repeated on every retry.
+    /// The message's id, which is the same on every retry.
     pub mid: Mid,
-    /// What is said.
+    /// The text.
     pub text: String,
-    /// When to answer.
+    /// The durability level required before the acknowledgement.
     pub level: Level,
 }
 
-/// Something that is asked of a feature. The wire knows its number and its bytes; what they mean stands in
-/// `chat/features`.
+/// An encoded feature request. The code in `chat/features` interprets its number and bytes.
 #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Asked {
-    /// Carried back by the answer.
+    /// The id that the response carries.
     pub request: RequestId,
-    /// The client's name for a change, the same each time it is asked for.
+    /// The idempotency id of a change, which is the same on every retry.
     pub mid: Mid,
-    /// Which request.
+    /// The type of the request.
     pub number: u16,
-    /// As the feature writes it.
+    /// The payload, encoded by the feature.
     #[serde(with = "serde_bytes")]
     pub what: Vec<u8>,
 }
 
-/// Without what it says: that may be a password.
+/// Omits the payload, which may contain a password.
 impl fmt::Debug for Asked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { request, mid, number, what } = self;
@@ -194,9 +194,9 @@ impl fmt::Debug for Asked {
     }
 }
 
-/// A request without more to say.
+/// A request without arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Plain {
-    /// Carried back by the answer.
+    /// The id that the response carries.
     pub request: RequestId,
 }

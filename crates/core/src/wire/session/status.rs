@@ -1,4 +1,4 @@
-//! What a server sees of itself and of the others, for whoever asks for it.
+//! A server's view of itself and its peers.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,12 +7,12 @@ use crate::types::server::{LinkState, ServerState};
 use crate::types::standing::Standing;
 use crate::types::vector::Vector;
 
-/// What a server sees.
+/// A server's status.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Status {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
-    /// Itself.
+    /// The server's name.
     pub server: Slot,
     /// Its disk.
     pub disk: ServerId,
@@ -20,13 +20,13 @@ pub struct Status {
     pub origin: Origin,
     /// Its state.
     pub state: ServerState,
-    /// How much its disk can be trusted.
+    /// The health of its disk.
     pub standing: Standing,
     /// Every other server of the configuration.
     pub links: Vec<LinkStatus>,
     /// What it holds on disk.
     pub vector: Vector,
-    /// Each room's timeline in 8 bytes: equal on servers that show the same.
+    /// A checksum of each room's timeline, equal on servers that show the same messages.
     pub rooms: Vec<RoomDigest>,
     /// Whether another item of the same request continues `rooms`.
     pub more: bool,
@@ -36,20 +36,20 @@ pub struct Status {
     pub sessions: u32,
     /// Seconds since it started.
     pub uptime_s: u64,
-    /// When its certificate ends, unix milliseconds; unknown until its driver says so.
+    /// When its certificate expires, in Unix milliseconds. Unknown until the driver reports it.
     pub certificate_ends_ms: Option<u64>,
 }
 
-/// How far a verification is: told about once a second, and at its end.
+/// The progress of a verification, sent about once a second and at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Verified {
-    /// Which request.
+    /// The request that this answers.
     pub request: RequestId,
-    /// Events read and found right so far.
+    /// How many events have been verified so far.
     pub events: u64,
     /// Whether this is the end.
     pub done: bool,
-    /// What is damaged, in words; the server cuts it out and fetches it from the others.
+    /// A description of any damage. The server removes it and refetches the data from its peers.
     pub damage: Option<String>,
 }
 
@@ -73,6 +73,6 @@ pub struct RoomDigest {
     pub room: String,
     /// Messages shown in it.
     pub messages: u64,
-    /// Over their identities, keys and contents, in any order.
+    /// An order-independent hash of the messages' identities, keys and contents.
     pub digest: u64,
 }

@@ -1,8 +1,8 @@
-//! Why something is refused, for programs.
+//! Machine-readable rejection reasons.
 //!
-//! Programs of the first release know the codes of [`Code`] and drop the connection over any other, so that list never
-//! grows. This one does: a number that a program does not know is read as [`Why::Other`]. Each reason names the code
-//! that is nearest to it, which is what those programs are told. `docs/scripts.md` shows the list.
+//! Programs of the first release drop the connection on an unknown [`Code`], so that list never
+//! grows. This one does: an unknown number decodes as [`Why::Other`]. Each reason maps to the
+//! closest code, which is what those programs receive. `docs/scripts.md` has the list.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,21 +10,21 @@ use super::Code;
 
 macro_rules! whys {
     ($($number:literal $why:ident $word:literal => $code:ident, $meaning:literal;)+) => {
-        /// Why something is refused.
+        /// Why a request was rejected.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(from = "u16", into = "u16")]
         #[non_exhaustive]
         pub enum Why {
             $(#[doc = $meaning] $why,)+
-            /// Something that this version does not know.
+            /// A reason that this version does not know.
             Other,
         }
 
         impl Why {
-            /// All that this version knows.
+            /// All reasons that this version knows.
             pub const ALL: &[Self] = &[$(Self::$why,)+];
 
-            /// Its number on the wire. It is never used for another one.
+            /// Its number on the wire, which is never reused.
             pub const fn number(self) -> u16 {
                 match self {
                     $(Self::$why => $number,)+
@@ -32,7 +32,7 @@ macro_rules! whys {
                 }
             }
 
-            /// It in a word, for scripts.
+            /// Its keyword, for scripts.
             pub const fn word(self) -> &'static str {
                 match self {
                     $(Self::$why => $word,)+
@@ -91,7 +91,8 @@ whys! {
     18 JoinFirst "join-first" => Forbidden, "You must join that room first.";
     19 PersonNotIn "person-not-in" => Invalid, "That user is not in the room.";
     20 PersonIn "person-in" => Conflict, "That user is already in the room.";
-    // A program that repeats a message after a fail-over reads from the code `Kicked` that no server takes it again.
+    // A program that resends a message after a failover infers from the code `Kicked` that no
+    // server will accept it.
     21 CannotWrite "cannot-write" => Kicked, "You can't post in that room.";
     22 ByInvitation "by-invitation" => Forbidden, "The room is private.";
     23 Banned "banned" => Kicked, "You are banned from the room.";
@@ -105,7 +106,7 @@ whys! {
 }
 
 impl Why {
-    /// Whether it says more than its code does.
+    /// Whether it is more specific than its code.
     pub fn is_finer(self) -> bool {
         Self::from(Code::from(self)) != self
     }
@@ -128,7 +129,7 @@ impl From<Why> for u16 {
     }
 }
 
-/// All that is known of a refusal by a server that tells its code alone.
+/// The reason implied by a rejection that has only a code.
 impl From<Code> for Why {
     fn from(code: Code) -> Self {
         // The codes come first in the list.
@@ -142,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_has_a_number_of_its_own_and_travels_as_that() {
+    fn reasons_have_unique_wire_numbers() {
         assert!(Why::ALL.is_sorted_by(|one, other| one.number() < other.number()));
         for why in Why::ALL {
             let bytes = postcard::to_allocvec(why).unwrap();
@@ -152,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_of_a_newer_version_is_read_as_something_else() {
+    fn unknown_number_decodes_as_other() {
         let newer = postcard::to_allocvec(&u16::MAX).unwrap();
         assert_eq!(postcard::from_bytes(&newer), Ok(Why::Other));
     }

@@ -1,4 +1,4 @@
-//! Who is let in, and who is believed: by certificates, and while they are renewed.
+//! Authentication by certificate, including renewal and rotation of the authority.
 
 use chatty_core::id::ServerId;
 
@@ -19,7 +19,7 @@ async fn peers_know_each_other_by_their_certificates() {
 }
 
 #[tokio::test]
-async fn a_client_reaches_the_cluster_it_pinned_and_comes_as_a_client() {
+async fn client_connects_to_its_pinned_cluster() {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
@@ -41,7 +41,7 @@ async fn a_client_refuses_every_authority_but_the_pinned_one() {
 }
 
 #[tokio::test]
-async fn a_client_refuses_who_shows_the_pinned_authority_with_a_certificate_of_another() {
+async fn client_rejects_a_foreign_certificate_presented_with_the_pinned_authority() {
     let (ours, other) = (authority(1), authority(1));
     let forged = config(&other, 1);
     let chain = crate::tls::tests::accept_showing(&forged.credentials, ours.cert_pem());
@@ -78,12 +78,12 @@ async fn a_peer_without_a_certificate_never_reaches_accept() {
 }
 
 #[tokio::test]
-async fn a_peer_with_a_foreign_certificate_is_told_so() {
+async fn peer_with_a_foreign_certificate_learns_why_it_is_refused() {
     let (ours, foreign) = (authority(1), authority(1));
     let (_endpoint, address) = server(&ours, 1);
     let (stranger, _) = server(&foreign, 2);
     let credentials = config(&foreign, 2).credentials;
-    // It has our authority's certificate, which is public, and so takes us for its cluster.
+    // It has our authority's public certificate, so it accepts us as its cluster.
     let dial = crate::tls::tests::dial_as(&credentials, ours.cert_pem());
     let name = crate::pki::dns_name(ours.cluster());
 
@@ -110,7 +110,7 @@ fn bind_error(config: ServerEndpointConfig) -> BindError {
 }
 
 #[tokio::test]
-async fn a_port_in_use_is_named() {
+async fn port_in_use_is_reported() {
     let authority = authority(1);
     let (_endpoint, address) = server(&authority, 1);
     let error = bind_error(ServerEndpointConfig { listen: address, ..config(&authority, 2) });
@@ -118,7 +118,7 @@ async fn a_port_in_use_is_named() {
 }
 
 #[tokio::test]
-async fn credentials_that_do_not_fit_are_told_apart() {
+async fn each_credential_mismatch_has_its_own_error() {
     let (ours, same_id, other) = (authority(1), authority(1), authority(2));
     let good = config(&ours, 1);
     let refused = |credentials: &Credentials, authority_pem: &str| {
@@ -145,7 +145,7 @@ async fn credentials_that_do_not_fit_are_told_apart() {
 }
 
 #[tokio::test]
-async fn a_reloaded_certificate_is_shown_to_both_sides() {
+async fn reloaded_certificate_is_used_in_both_directions() {
     let authority = authority(1);
     let ((a, a_address), (b, b_address)) = (server(&authority, 1), server(&authority, 2));
     let renewed = Identity { generation: 2, ..identity(authority.cluster(), 1) };
@@ -174,7 +174,7 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
     let identity = identity(authority.cluster(), 2);
     let short = Duration::from_secs(2);
     late.reload(&authority.issue_server(&identity, short).unwrap(), authority.cert_pem()).unwrap();
-    // Certificates end with a second; until then each dial succeeds.
+    // Validity has a resolution of one second, and dials succeed until it ends.
     let refused = soon(async {
         loop {
             match late.dial_peer(good_address, PATIENCE).await {
@@ -200,11 +200,11 @@ async fn an_expired_certificate_is_refused_with_the_reason_on_both_sides() {
 }
 
 #[tokio::test]
-async fn a_certificate_that_has_ended_does_not_take_the_place_of_a_good_one() {
+async fn expired_certificate_does_not_replace_a_valid_one() {
     let authority = authority(1);
     let (endpoint, _) = server(&authority, 1);
     let over = authority.issue_server(&identity(authority.cluster(), 1), Duration::ZERO).unwrap();
-    // It ends in this second, cut to whole seconds: it is over by the next.
+    // It expires within this second, so it is invalid by the next.
     let refused = soon(async {
         loop {
             match endpoint.reload(&over, authority.cert_pem()) {
@@ -222,7 +222,7 @@ async fn a_certificate_that_has_ended_does_not_take_the_place_of_a_good_one() {
 }
 
 #[tokio::test]
-async fn a_renewed_certificate_has_the_old_key_and_a_new_end() {
+async fn renewed_certificate_keeps_the_key_and_extends_the_validity() {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let identity = identity(authority.cluster(), 1);

@@ -1,10 +1,10 @@
-//! Dials to servers that live, are gone or are silent, and what becomes of connections to them.
+//! Dialling live, dead and silent servers, and what happens to their connections.
 
 use quinn::ConnectionError;
 
 use super::*;
 
-/// A server in a runtime of its own, which dies like a process: nobody is told.
+/// A server in its own runtime, which can die like a process, without closing its connections.
 struct Process {
     runtime: tokio::runtime::Runtime,
     address: SocketAddr,
@@ -60,7 +60,7 @@ async fn servers_of_different_families_dial_each_other() {
 }
 
 #[tokio::test]
-async fn closing_tells_why_and_ends_accept_and_dials() {
+async fn close_sends_its_reason_and_ends_accept_and_dials() {
     let authority = authority(1);
     let ((a, a_address), (b, _)) = (server(&authority, 1), server(&authority, 2));
     let (at_a, at_b) = peers(&a, &b).await;
@@ -90,7 +90,7 @@ async fn a_server_is_found_at_any_address_of_its_name() {
         let gone = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         gone.local_addr().unwrap()
     };
-    // Seven silent ones take longer than this test waits, one after the other.
+    // Trying seven silent addresses in sequence would exceed this test's timeout.
     for before in [vec![], vec![silent.local_addr().unwrap(); 7], vec![dead]] {
         let addresses = [before, vec![address]].concat();
         let dial = client.dial_first("a name", addresses, &pinned, PATIENCE);
@@ -104,11 +104,11 @@ async fn a_server_is_found_at_any_address_of_its_name() {
 }
 
 #[tokio::test]
-async fn a_canary_to_a_dead_server_brings_a_hint_and_the_endpoint_lives_on() {
+async fn probe_to_a_dead_server_causes_a_hint_and_the_endpoint_survives() {
     let authority = authority(1);
     let dead = Process::start(config(&authority, 1));
     let (living, living_address) = server(&authority, 2);
-    // Dual-stack: what it learns of IPv4 must come out as IPv4.
+    // The socket is dual-stack, and IPv4 hints must be reported as IPv4.
     let client = Endpoint::client().unwrap();
     let pinned = trust(authority.fingerprint());
     let address = dead.address;
@@ -120,7 +120,7 @@ async fn a_canary_to_a_dead_server_brings_a_hint_and_the_endpoint_lives_on() {
     client.canary(address).unwrap();
 
     assert_eq!(soon(hints.next()).await, Some(address));
-    // Every one of these makes the next send or receive fail, were it not kept from QUIC.
+    // Each of these would fail the next send or receive if the error were not hidden from QUIC.
     for _ in 0..100 {
         client.canary(address).unwrap();
     }
@@ -129,12 +129,13 @@ async fn a_canary_to_a_dead_server_brings_a_hint_and_the_endpoint_lives_on() {
 }
 
 #[tokio::test]
-async fn a_canary_to_a_living_server_is_dropped_without_an_answer() {
+async fn probe_to_a_live_server_is_dropped_silently() {
     let authority = authority(1);
     let (_endpoint, address) = server(&authority, 1);
     let socket = tokio::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
     socket.send_to(&[0], address).await.unwrap();
-    // A version nobody knows, in a datagram of full size, is answered: the first answer is to this.
+    // A full-size datagram with an unknown version is answered, so the first response must be to
+    // this one.
     let mut probe = vec![0; 1200];
     probe.splice(..7, [0xc0, 0x1a, 0x2a, 0x3a, 0x5a, 1, 9]);
     socket.send_to(&probe, address).await.unwrap();
@@ -144,7 +145,7 @@ async fn a_canary_to_a_living_server_is_dropped_without_an_answer() {
 }
 
 #[tokio::test]
-async fn a_dial_to_nobody_ends_soon() {
+async fn dial_to_a_closed_port_fails_quickly() {
     let authority = authority(1);
     let (a, _) = server(&authority, 1);
     let nobody = Process::start(config(&authority, 2));
@@ -169,7 +170,7 @@ async fn a_forged_hint_does_not_end_a_handshake_that_completes() {
 }
 
 #[tokio::test]
-async fn a_dial_to_silence_times_out() {
+async fn dial_to_a_silent_port_times_out() {
     let silence = std::net::UdpSocket::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = silence.local_addr().unwrap();
     let (a, _) = server(&authority(1), 1);
@@ -179,7 +180,7 @@ async fn a_dial_to_silence_times_out() {
 }
 
 #[tokio::test]
-async fn a_restarted_server_resets_the_connections_of_its_former_life() {
+async fn restarted_server_resets_its_old_connections() {
     let authority = authority(1);
     let first = Process::start(config(&authority, 1));
     let (a, _) = server(&authority, 2);

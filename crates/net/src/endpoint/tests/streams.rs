@@ -1,4 +1,4 @@
-//! What goes over a connection: the streams of a link, and the one of a client.
+//! The streams of a connection: a link's four, and a client's one.
 
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -40,7 +40,7 @@ async fn frames_of_each_class_come_out_of_a_stream_of_their_own() {
 }
 
 #[tokio::test]
-async fn what_is_live_and_a_catch_up_share_a_full_link() {
+async fn live_and_catch_up_traffic_share_a_saturated_link() {
     const FRAMES: u32 = 64;
     const FRAME: [u8; 16 << 10] = [1; 16 << 10];
     let authority = authority(1);
@@ -57,7 +57,7 @@ async fn what_is_live_and_a_catch_up_share_a_full_link() {
         for _ in 0..FRAMES {
             writer.push(0, |body| body.put_slice(&FRAME)).unwrap();
         }
-        // In the connection's hands, which sends when this one task waits.
+        // The data is buffered in the connection, which sends it when this task yields.
         assert!(is_ready(writer.flush()));
     }
 
@@ -123,7 +123,7 @@ async fn a_client_may_open_one_stream_and_send_no_datagrams() {
 }
 
 #[tokio::test]
-async fn a_client_talks_on_one_stream_of_two_directions() {
+async fn client_uses_one_bidirectional_stream() {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();
@@ -168,7 +168,7 @@ async fn both_sides_are_asked_to_acknowledge_less_often() {
 /// Where packets go, once it is known.
 type Whom = Arc<OnceLock<SocketAddr>>;
 
-/// Passes packets on, a tenth of a second later, and every other one 80 ms after those behind it.
+/// Relays packets with a delay of 100 ms, and every other one with 80 ms more.
 async fn pass_on(from: Arc<UdpSocket>, to: Arc<UdpSocket>, whom: Whom, sender: Whom) {
     let mut bytes = vec![0; 2048];
     for nth in 0_u64.. {
@@ -182,7 +182,7 @@ async fn pass_on(from: Arc<UdpSocket>, to: Arc<UdpSocket>, whom: Whom, sender: W
     }
 }
 
-/// An address at which a server is reached over a long way.
+/// Returns the address of a relay that adds latency and reordering.
 async fn far_from(server: SocketAddr) -> SocketAddr {
     let front = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
     let back = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
@@ -194,7 +194,7 @@ async fn far_from(server: SocketAddr) -> SocketAddr {
 }
 
 #[tokio::test]
-async fn packets_that_overtake_each_other_on_a_long_way_do_not_close_the_window() {
+async fn reordering_on_a_long_path_does_not_shrink_the_window() {
     let authority = authority(1);
     let (endpoint, address) = server(&authority, 1);
     let client = Endpoint::client().unwrap();

@@ -1,4 +1,4 @@
-//! What is answered over HTTP, and to whom.
+//! The HTTP routes and their access rules.
 
 use std::convert::Infallible;
 use std::time::{Duration, SystemTime};
@@ -23,21 +23,22 @@ use crate::inbox::{Ask, Event};
 
 /// The largest head of a request, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// How long a connection may last that only fetches things: enough for the whole page at 1 KB/s.
+/// The maximum lifetime of a plain HTTP connection: enough to load the whole web app at 1 KB/s.
 const VISIT_LIMIT: Duration = Duration::from_mins(5);
 
-/// What the pages are to know of their cluster.
+/// The contents of `/cluster.json`.
 #[derive(Serialize)]
 struct Cluster<'a> {
     name: &'a str,
     pages: Vec<&'a str>,
-    /// `no` where newcomers need an invitation: then the page asks nobody for a new name.
+    /// `no` if newcomers need an invitation, in which case the web app does not offer to pick a
+    /// name.
     #[serde(skip_serializing_if = "Option::is_none")]
     guests: Option<&'static str>,
 }
 
 impl<'a> Cluster<'a> {
-    /// As a server of that name tells it to a page that was opened at `host`.
+    /// Builds the description for a web app that was opened at `host`.
     fn of(name: &'a str, web: &'a Web, host: &str) -> Self {
         let guests = (web.guests == Guests::Refused).then_some("no");
         let is_here = origin::is_here(host);
@@ -46,13 +47,13 @@ impl<'a> Cluster<'a> {
     }
 }
 
-/// Whether only browsers on the servers' own machine find that page. Others would look for it on their own machine, and
-/// ask their people whether they may.
+/// Whether only browsers on the servers' machine can reach this origin. Other browsers would look
+/// on their own machine and show a permission prompt.
 fn is_near(page: &str) -> bool {
     page.split_once("://").is_some_and(|(_, authority)| origin::is_here(authority))
 }
 
-/// Sends people to the encrypted page. Not for good: browsers would remember that.
+/// Redirects to HTTPS. The redirect is temporary, because browsers cache permanent ones.
 fn to_the_closed_way(web: &Web, uri: &Uri) -> Answer {
     let address = web.address.as_deref().filter(|page| page.starts_with("https://"));
     let there = address.map(|page| HeaderValue::try_from(format!("{page}{}", uri.path())));
@@ -66,7 +67,7 @@ fn to_the_closed_way(web: &Web, uri: &Uri) -> Answer {
 }
 
 impl Door {
-    /// Answers the requests of a connection. The head of the first one comes before `by`.
+    /// Serves the HTTP requests of a connection. The first request's head must arrive before `by`.
     pub(super) async fn answer_all<S>(&self, stream: S, caller: Caller, by: Instant)
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -92,7 +93,7 @@ impl Door {
         answer
     }
 
-    /// The answer, or a refusal.
+    /// Returns the response, or an error response.
     async fn route(
         &self,
         request: &mut Request<Incoming>,
@@ -112,12 +113,12 @@ impl Door {
             let found = self.0.pages.file(path, headers);
             return found.ok_or_else(|| say(StatusCode::NOT_FOUND, "not found"));
         }
-        // What pages ask of other servers, other sites' pages may not.
+        // These routes are open to the cluster's own origins, but not to other sites.
         let page = origins.page(headers, host).map_err(forbidden)?;
         let page = page.and_then(|page| HeaderValue::from_str(page).ok());
         let mut answer = match path {
             "/ws" => {
-                // The request before this may have reached another server with the same name.
+                // The previous request may have reached another server behind the same name.
                 if self.0.shares_name {
                     self.ready().await?;
                 }
@@ -142,10 +143,10 @@ impl Door {
         Ok(answer)
     }
 
-    /// This server's name, if it takes clients.
+    /// Responds with this server's name if it accepts clients.
     ///
     /// # Errors
-    /// The answer that says why not.
+    /// A response with the reason why it does not.
     async fn ready(&self) -> Result<Answer, Answer> {
         let Err(why) = self.takes_clients().await else {
             return Ok(say(StatusCode::OK, self.0.name.as_str()));
@@ -153,7 +154,7 @@ impl Door {
         let mut refused = say(StatusCode::SERVICE_UNAVAILABLE, why);
         if self.0.shares_name {
             self.0.refuses.notify_waiters();
-            // If he asked again on the same connection, he would only ever find this server.
+            // A retry on the same connection would only ever reach this server.
             put(&mut refused, CONNECTION, "close");
         }
         Err(refused)
@@ -175,7 +176,7 @@ impl Door {
         }
     }
 
-    /// What the servers see of each other, for whoever is on this machine or has a pass.
+    /// Serves the status of all servers, to local requests and to holders of a token.
     async fn live(
         &self,
         uri: &Uri,
@@ -203,7 +204,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pages_are_told_where_newcomers_need_an_invitation() {
+    fn cluster_json_says_when_invitations_are_required() {
         let told = |guests| {
             let web = Web { guests, ..Web::default() };
             serde_json::to_string(&Cluster::of("s1", &web, "localhost")).unwrap()
@@ -214,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn only_pages_on_this_machine_are_told_of_others_on_it() {
+    fn loopback_origins_are_listed_only_for_local_requests() {
         let (out, here) = ("https://chat.example.org", "http://127.0.0.1:7401");
         let web = Web { pages: vec![out.to_owned(), here.to_owned()], ..Web::default() };
         let told = |host| Cluster::of("s1", &web, host).pages;
@@ -223,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_browser_is_sent_to_the_page_in_tls_and_does_not_keep_that_for_good() {
+    fn plain_http_gets_a_temporary_redirect() {
         let address = Some("https://chat.example.org:7400".to_owned());
         let answer = to_the_closed_way(&Web { address, ..Web::default() }, &Uri::from_static("/"));
         assert_eq!(answer.status(), 307);

@@ -1,11 +1,11 @@
-//! Each client over TCP takes a file descriptor, of which a process may have 1024 unless it asks for more.
+//! Raises the open file limit. Each TCP client needs a descriptor, and the default limit is 1024.
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// File descriptors for the database, the links and the log.
 const OTHERS: u64 = 1024;
 
-/// Allows this process enough for that many clients, if the system lets it. Otherwise logs it.
+/// Raises the limit to fit this many clients, and logs a warning if the system does not allow that.
 pub(super) fn allow(clients: usize) {
     let wanted = u64::try_from(clients).unwrap_or(u64::MAX).saturating_add(OTHERS);
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
@@ -31,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_may_have_a_file_for_each_client_as_far_as_the_system_lets_it() {
+    fn limit_is_raised_as_far_as_the_system_allows() {
         let before = getrlimit(Resource::Nofile);
         let maximum = before.maximum;
         setrlimit(Resource::Nofile, Rlimit { current: Some(900), maximum }).unwrap();

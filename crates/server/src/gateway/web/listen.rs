@@ -1,4 +1,4 @@
-//! The TCP sockets of the door, and how little the kernel may hold back for a slow client.
+//! The TCP listeners, and socket options that limit kernel buffering for slow clients.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener as StdListener};
@@ -9,29 +9,30 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::Door;
 
-/// The most connections that wait to be taken.
+/// The listen backlog.
 const WAITING: i32 = 1024;
-/// A socket that could not be made, or is not to be made yet, is tried again after this.
+/// The delay before retrying a listener that failed to bind or is suspended.
 const AGAIN: Duration = Duration::from_secs(1);
-/// What the kernel keeps of what was sent and is not acknowledged: 5 Mbit/s at 100 ms.
+/// The send buffer for unacknowledged data: 5 Mbit/s at 100 ms.
 const SEND_BYTES: usize = 64 << 10;
-/// Of that, what it has not sent yet.
+/// The part of it that may be unsent.
 const UNSENT_BYTES: u32 = 16 << 10;
-/// The kernel asks a silent client this often whether it is there…
+/// The TCP keepalive interval.
 const ASK_EVERY: Duration = Duration::from_secs(10);
-/// … and gives up one that takes nothing for this long. A slow one may need a minute to make room for more.
+/// The kernel drops a client that accepts no data for this long. A slow client may need a minute to
+/// open its window.
 const STUCK_MAX: Duration = Duration::from_secs(90);
 
-/// Takes an address, one of those at which the page is to be. `[::]` stands for all of IPv4, too, unless others of them
-/// are there for that.
+/// Binds one of the web listen addresses. `[::]` also covers IPv4, unless `all` has an IPv4 address
+/// with the same port.
 ///
 /// # Errors
-/// The system's.
+/// The system error.
 pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdListener> {
     let is_all = address.is_ipv6() && address.ip().is_unspecified();
     let made = Socket::new(Domain::for_address(address), Type::STREAM, Some(Protocol::TCP));
     let (socket, address) = match made {
-        // Some machines have no IPv6: all their addresses are of IPv4.
+        // On a machine without IPv6, the wildcard address means all IPv4 addresses.
         Err(_) if is_all => {
             let socket = Socket::new(Domain::IPV4, Type::STREAM, Some(Protocol::TCP))?;
             (socket, SocketAddr::from((Ipv4Addr::UNSPECIFIED, address.port())))
@@ -42,7 +43,7 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
         let is_of_ipv4 = |other: &SocketAddr| other.is_ipv4() && other.port() == address.port();
         socket.set_only_v6(all.iter().any(is_of_ipv4))?;
     }
-    // Connections of an earlier process may still be dying there.
+    // Connections of an earlier process may still be closing.
     socket.set_reuse_address(true)?;
     socket.bind(&address.into())?;
     socket.listen(WAITING)?;
@@ -50,10 +51,12 @@ pub(crate) fn bind(address: SocketAddr, all: &[SocketAddr]) -> io::Result<StdLis
     Ok(socket.into())
 }
 
-/// Takes connections at that address until the task is aborted. `bound` is what came of [`bind`].
+/// Accepts connections at this address until the task is aborted. `bound` is the result of
+/// [`bind`].
 ///
-/// A browser tries the next address of a name only where nobody answers. So a server that shares its name and
-/// takes no clients does not listen, until it takes some again. Programs know each server by itself, and go on.
+/// A browser only tries a name's next address if the connection fails. So a server that shares its
+/// name stops listening while it accepts no clients. Native clients know each server individually
+/// and fail over by themselves.
 pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdListener>) {
     let mut listener = listen(&door, address, bound).await;
     loop {
@@ -79,7 +82,7 @@ pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdLi
                 tokio::spawn(door.clone().serve(stream, from));
             }
             Err(error) => {
-                // Too many open files, say: later there may be room.
+                // For example, too many open files, which may pass.
                 tracing::debug!(%error, "failed to accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
@@ -87,7 +90,7 @@ pub(super) async fn run(door: Door, address: SocketAddr, bound: io::Result<StdLi
     }
 }
 
-/// A server without its page is a server all the same, so it goes on and tries again.
+/// Retries until the address can be bound. The server keeps running without its web app meanwhile.
 async fn listen(
     door: &Door,
     address: SocketAddr,
@@ -136,7 +139,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_can_be_at_addresses_of_ipv4_and_at_all_of_ipv6() {
+    fn ipv4_address_and_ipv6_wildcard_can_share_a_port() {
         if Socket::new(Domain::IPV6, Type::STREAM, None).is_err() {
             return; // this machine has no IPv6
         }
@@ -148,14 +151,14 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_kernel_holds_little_back_for_a_client_that_reads_nothing() {
+    async fn kernel_buffers_little_for_a_stalled_client() {
         let listener = bind(SocketAddr::from(([127, 0, 0, 1], 0)), &[]).unwrap();
         let listener = TcpListener::from_std(listener).unwrap();
         let client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
         let (stream, _) = listener.accept().await.unwrap();
         tune(&stream).unwrap();
         let mut taken = 0;
-        // By itself it would take 4 MB.
+        // By default it would buffer 4 MB.
         while timeout(Duration::from_millis(200), stream.writable()).await.is_ok() {
             taken += stream.try_write(&[0; 1024]).unwrap_or(0);
         }

@@ -1,5 +1,5 @@
-//! The cluster as its servers see it, for the page `/live`: what `chatty status` tells, asked of each server
-//! as any client may.
+//! The data of the `/live` dashboard: the same status as `chatty status`, requested from each
+//! server as an ordinary client.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -17,10 +17,10 @@ use crate::wall::unix_ms;
 
 /// A server has this long to answer.
 const PATIENCE: Duration = Duration::from_millis(1500);
-/// How long an answer is used again, so that many who look cost no more than one.
+/// How long a result is cached, so that many viewers cost no more than one.
 const GOOD_FOR: Duration = Duration::from_millis(900);
 
-/// Asks the servers. Clones are the same.
+/// Queries the servers. Clones share the cache.
 #[derive(Clone)]
 pub(super) struct Live {
     servers: Arc<[ServerAddr]>,
@@ -30,7 +30,7 @@ pub(super) struct Live {
 
 #[derive(Default)]
 struct State {
-    /// From the first question on.
+    /// Created on first use.
     endpoint: Option<Endpoint>,
     told: Option<(Instant, Bytes)>,
 }
@@ -53,7 +53,7 @@ impl Live {
     /// # Errors
     /// The system gives no socket.
     pub(super) async fn tell(&self) -> Result<Bytes, String> {
-        // Whoever comes meanwhile waits here for the same answer.
+        // Concurrent requests wait here and share the result.
         let mut state = self.state.lock().await;
         if let Some((at, told)) = &state.told
             && at.elapsed() < GOOD_FOR
@@ -112,7 +112,7 @@ async fn status(endpoint: &Endpoint, trust: &Trust, address: &str) -> Result<Sta
                 }
             }
             Ok(Item::Refused(refused)) => return Err(refused.reason),
-            // Of a newer version, say.
+            // For example, an item from a newer version.
             Ok(_) | Err(_) => {}
         }
     }

@@ -1,6 +1,6 @@
-//! The door over TCP: the page, sessions of browsers over a WebSocket, and of programs over TLS where a
-//! network lets no UDP through. It lets in whom QUIC's door lets in, and to this machine's own clients it
-//! speaks in the open.
+//! The TCP gateway. It serves the web app, browser sessions over WebSocket, and native clients over
+//! TLS on networks that block UDP. It admits the same clients as the QUIC gateway, and allows
+//! unencrypted connections from this machine.
 
 mod answers;
 mod descriptors;
@@ -48,18 +48,18 @@ pub(crate) use listen::bind;
 pub(crate) use tls::Certificates;
 pub(crate) use trust::distrust;
 
-/// Time for TLS and for the headers of a request…
+/// The timeout for the TLS handshake and the request headers.
 const HELLO_LIMIT: Duration = Duration::from_secs(5);
-/// … and for the first request of a session: 10 s in all.
+/// The timeout for a session's first request, which makes 10 s in total.
 const ATTACH_LIMIT: Duration = Duration::from_secs(5);
-/// The most connections that are no session yet, or only fetch the page…
+/// The maximum number of connections that are not sessions yet, or only load the web app.
 const VISITS_MAX: usize = 4096;
-/// … and those of one address. A browser opens up to six.
+/// The maximum number of those from one address. A browser opens up to six.
 const ADDRESS_VISITS_MAX: usize = 512;
-/// The first byte of a connection in TLS.
+/// The first byte of a TLS connection.
 const TLS: u8 = 22;
 
-/// See the module. Clones are the same.
+/// The TCP gateway. Clones share its state.
 #[derive(Clone)]
 pub(crate) struct Door(Arc<Inner>);
 
@@ -73,10 +73,10 @@ struct Inner {
     certificates: Certificates,
     live: Option<Live>,
     passes: Passes,
-    /// Whether browsers find another server by the same name, as far as this one was told: there are fewer pages
-    /// than servers.
+    /// Whether other servers share this one's host name. It is assumed if the configuration has
+    /// fewer web addresses than servers.
     shares_name: bool,
-    /// Somebody is sent to the others of that name.
+    /// Signals the listeners to close, so that browsers try the other servers with the same name.
     refuses: Notify,
     visits: Arc<Semaphore>,
     visitors: Addresses,
@@ -85,26 +85,26 @@ struct Inner {
 /// Who is at the other end of a connection.
 #[derive(Clone, Copy, Debug)]
 struct Caller {
-    /// Where he is; a proxy may speak for others.
+    /// The remote address, which may be a proxy's.
     from: IpAddr,
-    /// Where he reached this server.
+    /// The local address of the connection.
     local: SocketAddr,
     way: Way,
 }
 
-/// What others on the way could read.
+/// Whether third parties can read the connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Way {
-    /// Nothing: it is encrypted.
+    /// No: it is encrypted.
     Closed,
-    /// Nothing: it comes from this machine, or from a proxy that is trusted.
+    /// No: it comes from this machine or from a trusted proxy.
     Near,
-    /// Everything.
+    /// Yes.
     Open,
 }
 
 impl Door {
-    /// Of a server with this configuration.
+    /// Creates the gateway for this configuration.
     pub(crate) fn new(config: &Config, proof: &Proof, sessions: Sessions, doors: Doors) -> Self {
         let authority = CertificateDer::from_pem_slice(proof.authority_pem.as_bytes()).ok();
         let live = authority
@@ -126,12 +126,12 @@ impl Door {
         }))
     }
 
-    /// What it shows in TLS.
+    /// Returns its TLS certificates.
     pub(crate) fn certificates(&self) -> Certificates {
         self.0.certificates.clone()
     }
 
-    /// Begins to listen, for up to this many sessions.
+    /// Starts listening, for up to this many sessions.
     pub(crate) fn open(&self, sessions: usize, tasks: &mut JoinSet<()>) {
         if !self.0.web.listen.is_empty() {
             descriptors::allow(sessions.saturating_add(VISITS_MAX));
@@ -142,10 +142,11 @@ impl Door {
         }
     }
 
-    /// A link to `/live` that is good for an hour. The pass stands where browsers tell it to nobody but the page.
+    /// Creates a link to `/live` that is valid for an hour. The token is in the fragment, which
+    /// browsers do not send.
     ///
     /// # Errors
-    /// There is no page.
+    /// This server does not serve the web app.
     pub(crate) fn live_link(&self) -> Result<String, String> {
         let page = self.0.web.pages.first().filter(|_| !self.0.web.listen.is_empty());
         let page =
@@ -165,7 +166,7 @@ impl Door {
         let Ok(local) = stream.local_addr() else { return };
         let by = Instant::now() + HELLO_LIMIT;
         let mut first = [0];
-        // Whoever says nothing in time, or left, is told nothing.
+        // Silently drop a connection that closes or sends nothing in time.
         let Ok(Ok(1..)) = timeout_at(by, stream.peek(&mut first)).await else { return };
         if first != [TLS] {
             let way = if from.is_loopback() || is_proxy { Way::Near } else { Way::Open };
@@ -189,7 +190,7 @@ impl Door {
         S: AsyncRead + AsyncWrite + Unpin + Send,
     {
         match self.0.sessions.place(from) {
-            // On the terms of QUIC.
+            // Native clients get the same guest policy as over QUIC.
             Ok(_place) => {
                 let came = self.0.sessions.by_program(self.known(from));
                 let terms = Terms { came, ..self.terms(from) };
@@ -199,20 +200,21 @@ impl Door {
         }
     }
 
-    /// For a session of somebody at that address that begins now.
+    /// Returns the options for a session from this address that starts now.
     fn terms(&self, from: IpAddr) -> Terms {
         let came = Came { guests: self.0.web.guests, from: self.known(from) };
         Terms { by: Some(Instant::now() + ATTACH_LIMIT), came }
     }
 
-    /// The address, unless it is that of a proxy that did not say whose connection it is.
+    /// Returns the address, unless it is that of a proxy that did not identify its client.
     fn known(&self, from: IpAddr) -> Option<IpAddr> {
         (!self.0.web.trusted_proxies.contains(&from)).then_some(from)
     }
 }
 
-/// Ends a connection whose last words are written, and waits until they were heard, for a while. What still
-/// comes is thrown away: unread, it would take the last words with it.
+/// Shuts down a connection after its last write, and waits briefly for the remote side to close.
+/// Incoming data is discarded, because unread data would cause a reset that could destroy the last
+/// write.
 async fn hang_up<S>(stream: &mut S)
 where
     S: AsyncRead + AsyncWrite + Unpin,

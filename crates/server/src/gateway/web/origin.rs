@@ -1,5 +1,6 @@
-//! Who may ask: other sites' pages may not, though a browser lets them open sockets to this machine, and
-//! though their names may be made to lead here (DNS rebinding). And whose address it is, behind a proxy.
+//! `Host` and `Origin` checks, and the client's address behind a proxy. Other sites must be
+//! refused, although browsers let them open sockets to this machine and their names can be pointed
+//! here (DNS rebinding).
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -12,7 +13,7 @@ use crate::config::{Config, Proxies, is_loopback};
 
 const FORWARDED_FOR: &str = "x-forwarded-for";
 
-/// The names that this server goes by, and the pages of its cluster.
+/// This server's host names and the web origins of its cluster.
 #[derive(Debug)]
 pub(super) struct Origins {
     name: Slot,
@@ -32,7 +33,8 @@ impl Origins {
         }
     }
 
-    /// The host that was asked for, if it is this server. `local` is where it was reached.
+    /// Returns the requested host if it names this server. `local` is the connection's local
+    /// address.
     ///
     /// # Errors
     /// Why the request is refused.
@@ -54,7 +56,8 @@ impl Origins {
         ))
     }
 
-    /// Whose page asks, if a page does: one of the cluster, or of `host`, which is this server.
+    /// Returns the request's origin, if it has one. It must belong to the cluster or to `host`,
+    /// which is this server.
     ///
     /// # Errors
     /// Why the request is refused.
@@ -67,7 +70,7 @@ impl Origins {
             return Ok(None); // no browser
         }
         let page = only(headers, ORIGIN).unwrap_or_default();
-        // In the open this server shows its page to its own machine alone.
+        // This server serves plain HTTP only to its own machine.
         let is_own = |scheme: &str| {
             let own = page.strip_prefix(scheme).and_then(|rest| rest.strip_prefix("://"));
             own.is_some_and(|own| own.eq_ignore_ascii_case(host))
@@ -83,12 +86,13 @@ impl Origins {
     }
 }
 
-/// The client's address: that of the connection, unless it comes through a proxy that is trusted to know.
+/// Returns the client's address: that of the connection, or the one that a trusted proxy reports.
 pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> IpAddr {
     let mut client = peer.to_canonical();
     let values = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok());
     let list: Vec<&str> = values.flat_map(|value| value.split(',')).collect();
-    // Each proxy adds whom it heard it from, so from the end on; what a client wrote stands in front.
+    // Each proxy appends its peer, so read from the end. Anything that the client supplied comes
+    // first.
     for said in list.into_iter().rev() {
         if !trusted.contains(&client) {
             break;
@@ -102,26 +106,26 @@ pub(super) fn client(peer: IpAddr, headers: &HeaderMap, trusted: &Proxies) -> Ip
     client
 }
 
-/// Whether a request came through a proxy that says so.
+/// Whether the request has a header that a proxy adds.
 pub(super) fn is_forwarded(headers: &HeaderMap) -> bool {
     [FORWARDED_FOR, "x-forwarded-host", "forwarded", "via"]
         .iter()
         .any(|name| headers.contains_key(*name))
 }
 
-/// The value of a header that stands there once.
+/// Returns the value of a header that occurs exactly once.
 fn only(headers: &HeaderMap, name: impl AsHeaderName) -> Option<&str> {
     let mut values = headers.get_all(name).iter();
     let value = values.next()?.to_str().ok()?;
     values.next().is_none().then_some(value)
 }
 
-/// Whether an address, with or without its port, is this machine for whoever uses it.
+/// Whether a host, with or without a port, is loopback.
 pub(super) fn is_here(authority: &str) -> bool {
     is_loopback(&host_of(authority).to_ascii_lowercase())
 }
 
-/// What stands before the port.
+/// Strips the port.
 pub(super) fn host_of(authority: &str) -> &str {
     match authority.rsplit_once(':') {
         Some((host, port)) if !port.ends_with(']') => host,
@@ -129,7 +133,7 @@ pub(super) fn host_of(authority: &str) -> &str {
     }
 }
 
-/// A page's address; all names of this machine are one.
+/// Normalizes an origin, treating all loopback names as the same.
 fn plain(page: &str) -> String {
     let page = page.to_ascii_lowercase();
     let Some((scheme, authority)) = page.split_once("://") else { return page };
@@ -149,7 +153,7 @@ mod tests {
     use super::*;
     use crate::config;
 
-    /// `s1`, at that address, with this in its section `[web]`.
+    /// The origins of `s1` at this address, with this `[web]` section.
     fn origins(addr: &str, web: &str) -> Origins {
         let text = format!(
             "name = \"s1\"\nlisten = \"{addr}\"\ndata = \"\"\ncertificate = \"\"\nkey = \"\"\n\
@@ -169,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_answers_to_its_own_names_and_to_no_other() {
+    fn only_own_host_names_are_accepted() {
         let here = origins("127.0.0.1:7400", "");
         let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
         let knows = |origins: &Origins, local: &str, host: &str| {
@@ -193,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn only_pages_of_the_cluster_may_ask() {
+    fn only_cluster_origins_are_accepted() {
         let here = origins("127.0.0.1:7400", "");
         let there = origins("10.0.0.1:7400", "address = \"https://chat.example.org\"");
         let may = |origins: &Origins, host: &str, page: &str| {
@@ -214,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_trusted_proxy_says_whose_address_it_is() {
+    fn forwarded_for_is_used_only_from_trusted_proxies() {
         let ip = |text: &str| text.parse::<IpAddr>().unwrap();
         let (proxy, stranger) = (ip("10.0.0.9"), ip("10.0.0.8"));
         let mut trusted = Proxies::default();

@@ -1,4 +1,5 @@
-//! The files of the page, as they are part of the program, and how a browser is to treat them.
+//! The embedded files of the web app, their caching and security headers, and helpers for building
+//! responses.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -13,23 +14,23 @@ use hyper::header::{
 };
 use hyper::{HeaderMap, Response, StatusCode};
 
-/// What a request is answered with.
+/// An HTTP response.
 pub(super) type Answer = Response<Full<Bytes>>;
 
-/// Path in the built page, and contents.
+/// A file's path in the web app, and its contents.
 type File = (&'static str, &'static [u8]);
 
-/// All of them; `build.rs` writes the list.
+/// All embedded files. `build.rs` generates the list.
 static FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/pages.rs"));
 
-/// In the environment: a folder whose page is shown in the place of these files. Tests try a page with it that was
-/// built a moment ago, without another build of the program.
+/// The environment variable that names a folder to serve instead of the embedded files. Tests use
+/// it to try a freshly built web app without rebuilding the server.
 const OTHER: &str = "CHATTY_PAGE";
 
-/// Ends of names of files that are others, made smaller; the best first.
+/// The suffixes and encodings of precompressed files, best first.
 static SMALLER: [(&str, &str); 2] = [(".br", "br"), (".gz", "gzip")];
 
-/// What each page is told in its headers, and the files.
+/// The web app's files and its Content Security Policy.
 #[derive(Debug)]
 pub(super) struct Pages {
     policy: HeaderValue,
@@ -39,12 +40,12 @@ pub(super) struct Pages {
 #[derive(Debug)]
 struct Contents {
     bytes: Bytes,
-    /// Changes with the bytes.
+    /// The entity tag.
     tag: String,
 }
 
 impl Pages {
-    /// Pages that may speak with these servers' pages, given by their addresses.
+    /// Loads the files. The policy allows connections to these origins.
     pub(super) fn new(pages: &[String]) -> Self {
         let own = |&(name, bytes): &File| (name.to_owned(), Bytes::from_static(bytes));
         let files = match env::var_os(OTHER).filter(|folder| !folder.is_empty()) {
@@ -64,7 +65,7 @@ impl Pages {
         Self { policy: policy(pages), files: files.into_iter().map(contents).collect() }
     }
 
-    /// A file of the page; `/` and `/live` are the pages themselves.
+    /// Serves a file. `/` and `/live` are the two HTML documents.
     pub(super) fn file(&self, path: &str, asked: &HeaderMap) -> Option<Answer> {
         let name = match path {
             "/" => "index.html",
@@ -92,13 +93,14 @@ impl Pages {
         if let Ok(tag) = HeaderValue::from_str(&contents.tag) {
             answer.headers_mut().insert(ETAG, tag);
         }
-        // Asked again each time, which costs a round trip and no bytes: a new server brings a new page.
+        // Always revalidate, which costs a round trip but no body, so that a server upgrade updates
+        // the web app.
         put(&mut answer, CACHE_CONTROL, "no-cache");
         put(&mut answer, VARY, "accept-encoding");
         Some(answer)
     }
 
-    /// What every answer carries.
+    /// Adds the headers that every response carries.
     pub(super) fn guard(&self, answer: &mut Answer) {
         answer.headers_mut().insert(CONTENT_SECURITY_POLICY, self.policy.clone());
         put(answer, X_CONTENT_TYPE_OPTIONS, "nosniff");
@@ -106,7 +108,7 @@ impl Pages {
     }
 }
 
-/// The files of a page that lies in a folder.
+/// Reads the web app's files from a folder.
 fn read(folder: &Path) -> io::Result<Vec<(String, Bytes)>> {
     let file = |entry: io::Result<fs::DirEntry>| {
         let entry = entry?;
@@ -120,12 +122,12 @@ fn unreadable(name: OsString) -> io::Error {
     io::Error::other(format!("{} is not a valid UTF-8 file name", name.display()))
 }
 
-/// An answer in words.
+/// A plain text response.
 pub(super) fn say(status: StatusCode, words: impl Into<String>) -> Answer {
     told(status, "text/plain; charset=utf-8", words.into())
 }
 
-/// An answer for programs.
+/// A JSON response.
 pub(super) fn json(text: impl Into<Bytes>) -> Answer {
     told(StatusCode::OK, "application/json", text)
 }
@@ -138,7 +140,7 @@ fn told(status: StatusCode, kind: &'static str, body: impl Into<Bytes>) -> Answe
     answer
 }
 
-/// An answer without words.
+/// A response without a body.
 pub(super) fn empty(status: StatusCode) -> Answer {
     let mut answer = Response::new(Full::default());
     *answer.status_mut() = status;
@@ -150,7 +152,8 @@ pub(super) fn put(answer: &mut Answer, name: HeaderName, value: &'static str) {
     answer.headers_mut().insert(name, HeaderValue::from_static(value));
 }
 
-/// A page runs what comes from its own server, and speaks with those of the cluster.
+/// The Content Security Policy: load code only from this server, and connect only to the cluster's
+/// servers.
 fn policy(pages: &[String]) -> HeaderValue {
     let mut connect = String::from("'self'");
     for page in pages {
@@ -162,7 +165,7 @@ fn policy(pages: &[String]) -> HeaderValue {
          manifest-src 'self'; worker-src 'self'; connect-src {connect}; base-uri 'none'; \
          form-action 'none'; frame-ancestors 'none'"
     );
-    // The configuration lets nothing into an address that a header can't hold.
+    // The configuration only accepts addresses that are valid in a header.
     HeaderValue::try_from(policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
 }
 
@@ -202,7 +205,7 @@ mod tests {
         given.iter().map(header).collect()
     }
 
-    /// Of these files: path and contents.
+    /// Assets with these paths and contents.
     fn pages(files: &[File]) -> Pages {
         let contents = |&(name, bytes): &File| {
             let (bytes, tag) = (Bytes::from_static(bytes), format!("\"{name}\""));
@@ -212,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn the_program_has_a_page_and_no_file_that_is_not_of_it() {
+    fn only_embedded_files_are_served() {
         let pages = Pages::new(&[]);
         let page = pages.file("/", &asked(&[])).unwrap();
         assert_eq!(page.headers()[CONTENT_TYPE], "text/html; charset=utf-8");
@@ -222,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_that_was_built_a_moment_ago_is_read_from_its_folder() {
+    fn override_folder_is_read() {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("index.html"), "a page").unwrap();
         let page = [("index.html".to_owned(), Bytes::from_static(b"a page"))];
@@ -231,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_browser_gets_the_smallest_file_that_it_understands_and_only_once() {
+    fn smallest_accepted_encoding_is_served_and_cached() {
         let pages = pages(&[("a.js", b"long"), ("a.js.br", b"b"), ("a.js.gz", b"gz")]);
         let get = |encodings, known| {
             let asked = asked(&[(ACCEPT_ENCODING, encodings), (IF_NONE_MATCH, known)]);
@@ -247,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_speaks_with_its_cluster_and_nobody_else() {
+    fn policy_allows_only_the_cluster() {
         let pages = ["https://one.example".to_owned(), "http://127.0.0.1:7401".to_owned()];
         let policy = policy(&pages);
         let policy = policy.to_str().unwrap();

@@ -1,26 +1,26 @@
-//! Who may see `/live` from elsewhere: whoever opens a link that `chatty-server live` printed in the last
-//! hour. Any server of the cluster takes it, and none has to remember it.
+//! Tokens for remote access to `/live`, printed by `chatty-server live` and valid for an hour. They
+//! are signed, so any server of the cluster accepts them without storing them.
 
 use std::time::{Duration, SystemTime};
 
 use crate::wall::unix_ms;
 
-/// How long a link is good.
+/// How long a token is valid.
 const GOOD_FOR: Duration = Duration::from_hours(1);
 
-/// Makes passes, and knows them again.
+/// Issues and verifies tokens.
 #[derive(Clone)]
 pub(super) struct Passes {
     secret: [u8; 32],
 }
 
 impl Passes {
-    /// Those of the cluster that has this secret.
+    /// Uses the cluster's secret.
     pub(super) const fn new(secret: [u8; 32]) -> Self {
         Self { secret }
     }
 
-    /// A new one.
+    /// Issues a token.
     pub(super) fn issue(&self, now: SystemTime) -> String {
         self.sign(unix_ms(now + GOOD_FOR))
     }
@@ -29,10 +29,10 @@ impl Passes {
         format!("{until_ms}-{}", blake3::keyed_hash(&self.secret, &until_ms.to_be_bytes()).to_hex())
     }
 
-    /// Whether a pass is good.
+    /// Whether a token is valid.
     pub(super) fn knows(&self, pass: &str, now: SystemTime) -> bool {
         let until_ms = pass.split_once('-').and_then(|(until, _)| until.parse().ok());
-        // These are compared in the same time whatever they hold.
+        // Hashes are compared in constant time.
         let is_ours = |until_ms| {
             blake3::hash(self.sign(until_ms).as_bytes()) == blake3::hash(pass.as_bytes())
         };
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_is_good_for_an_hour_on_all_servers_of_its_cluster() {
+    fn token_is_valid_for_an_hour_across_the_cluster() {
         let (now, passes) = (SystemTime::now(), Passes::new([1; 32]));
         let pass = passes.issue(now);
         assert!(passes.clone().knows(&pass, now + Duration::from_secs(3599)));

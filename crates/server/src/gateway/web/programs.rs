@@ -1,5 +1,5 @@
-//! Programs over TCP and TLS, on networks that let no UDP through: the frames themselves, as on the stream
-//! that a QUIC client opens. They were shown the cluster's own certificate, and accept no other.
+//! Native clients over TCP and TLS, for networks that block UDP. The frames are the same as on a
+//! QUIC stream. These clients accept only the cluster's own certificate.
 
 use std::io;
 use std::pin::{Pin, pin};
@@ -13,7 +13,7 @@ use super::silence::Silence;
 use crate::gateway::pieces::{Piece, Pieces};
 use crate::gateway::sessions::{Ended, LAST_LIMIT, Session, Sessions, Terms};
 
-/// Serves a program until its connection ends, whatever carries its bytes.
+/// Serves a native client until its connection ends.
 pub(super) async fn serve<S>(stream: S, sessions: &Sessions, terms: Terms)
 where
     S: AsyncRead + AsyncWrite + Unpin + Send,
@@ -28,13 +28,14 @@ where
             ended = session.read(heard, terms) => Some(ended),
             _ = &mut writing => None,
             () = session.is_over() => None,
-            // One that only slept is not told: it would take that for a refusal, and stay away.
+            // Send no reason. A client that was only suspended would treat it as a refusal and stay
+            // away.
             () = silence.is_too_long() => None,
         };
-        // Behind whole items, since there is no other way to say why.
+        // The reason goes after the queued items, since this transport has no close message.
         if let Some(ended) = ended {
             session.finish(ended.as_item());
-            // Whoever is gone hears nothing.
+            // The client may be gone.
             let _ = tokio::time::timeout(LAST_LIMIT, writing).await;
         }
     }
@@ -42,19 +43,19 @@ where
     session.end().await;
 }
 
-/// Tells a program why it cannot come in.
+/// Tells a native client why it is refused.
 pub(super) async fn refuse<S>(mut stream: S, ended: &Ended)
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     if let Some(item) = ended.as_item() {
-        // Whoever is gone hears nothing.
+        // The client may be gone.
         let _ = tokio::time::timeout(LAST_LIMIT, stream.write_all(&item.bytes)).await;
     }
     hang_up(&mut stream).await;
 }
 
-/// What a program says, each word a sign of life.
+/// A reader that counts all input as a sign of life.
 struct Heard<'a, R> {
     from: &'a mut R,
     silence: &'a Silence,
@@ -76,7 +77,7 @@ impl<R: AsyncRead + Unpin> AsyncRead for Heard<'_, R> {
     }
 }
 
-/// Writes what is queued until the session is to be closed, each piece in a record of its own.
+/// Writes queued output until the session is to be closed, one TLS record per chunk.
 async fn write(
     session: &Session,
     to: &mut (impl AsyncWrite + Unpin),

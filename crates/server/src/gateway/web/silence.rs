@@ -1,32 +1,32 @@
-//! Whether a client is still there.
+//! The idle timeout of TCP clients.
 //!
-//! Browsers answer pings. A program asks for a sign of life once it has heard nothing for half a second, so it may be
-//! silent for as long as a slow line brings it what was handed over.
+//! Browsers answer pings. A native client sends a probe after half a second without input, so it
+//! may stay silent for as long as a slow link is still delivering our output.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Without any sign of life for this long, a client is gone.
+/// A client that is silent for this long is considered gone.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
-/// How long a line of 1 KB/s needs for a piece…
+/// The time that a 1 KB/s link needs for one chunk.
 const PIECE: Duration = Duration::from_secs(1);
-/// … and the longest that it needs for all that the kernel holds back.
+/// The longest time that it needs for everything the kernel buffers.
 const HELD_MAX: Duration = Duration::from_secs(128);
 
-/// See the module.
+/// The idle timer of one connection.
 pub(super) struct Silence(Mutex<State>);
 
 struct State {
-    /// When it is too long. `None` while this server does not listen: that time does not count.
+    /// The deadline. `None` while the server is not reading, since that time does not count.
     until: Option<Instant>,
-    /// When a slow line has brought all that was handed over.
+    /// When a slow link will have delivered all output so far.
     hears_until: Instant,
 }
 
 impl Silence {
-    /// It has not begun.
+    /// Creates a timer that is not running yet.
     pub(super) fn new() -> Self {
         Self(Mutex::new(State { until: None, hears_until: Instant::now() }))
     }
@@ -35,19 +35,19 @@ impl Silence {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The client said something.
+    /// Records input from the client.
     pub(super) fn on_heard(&self) {
         self.state().until = None;
     }
 
-    /// This server listens, and there is nothing.
+    /// Records that the server is waiting for input.
     pub(super) fn on_waiting(&self, now: Instant) {
         let mut state = self.state();
         let from = now.max(state.hears_until);
         state.until.get_or_insert(from + SILENCE_MAX);
     }
 
-    /// A piece was handed over to a program.
+    /// Records that a chunk was sent to a native client.
     pub(super) fn on_sent(&self, now: Instant) {
         let mut state = self.state();
         let before = now.max(state.hears_until);
@@ -56,7 +56,7 @@ impl Silence {
         state.until = state.until.map(|until| until + more);
     }
 
-    /// Returns when nothing was heard for too long.
+    /// Completes when the client has been silent for too long.
     pub(super) async fn is_too_long(&self) {
         loop {
             let now = Instant::now();
@@ -80,7 +80,7 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
 
     #[test]
-    fn a_program_that_vanishes_is_given_up_soon_also_where_people_talk() {
+    fn vanished_client_times_out_despite_ongoing_output() {
         let given_up_after = |talk_every: u32| {
             let (silence, start) = (Silence::new(), Instant::now());
             silence.on_waiting(start);
@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_program_on_a_slow_line_may_be_silent_until_it_has_heard_all() {
+    fn slow_client_may_be_silent_until_output_is_delivered() {
         let (silence, now) = (Silence::new(), Instant::now());
         (0..64).for_each(|_| silence.on_sent(now));
         silence.on_waiting(now);

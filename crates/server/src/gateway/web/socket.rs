@@ -1,5 +1,5 @@
-//! A session over a WebSocket. Its binary messages, put together, are the bytes that a QUIC client's stream
-//! carries; where one ends means nothing.
+//! A session over a WebSocket. The concatenated binary messages are the same bytes as a QUIC
+//! client's stream; message boundaries have no meaning.
 
 use std::io;
 use std::pin::Pin;
@@ -27,7 +27,7 @@ use crate::gateway::sessions::{Ended, LAST_LIMIT, Session, Sessions, Terms};
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
 /// How much is read at once. Every socket takes this much memory, even while nothing is said.
 const READ_BYTES: usize = 4 << 10;
-/// Of the codes that say why a socket was closed, those of programs begin here (RFC 6455, section 7.4.2).
+/// The start of the close code range for applications (RFC 6455, section 7.4.2).
 const CODES: u32 = 4000;
 /// The longest reason of a close, in bytes.
 const REASON_BYTES_MAX: usize = 123;
@@ -44,21 +44,22 @@ where
     let closed = || Ended::new(DONE, "the session is closed");
     let ended = tokio::select! { biased;
         ended = session.read(&mut from, terms) => ended,
-        // If it failed, nobody hears why.
+        // After a write error, the client cannot be told the reason.
         _ = write(&session, &mut to, &line) => closed(),
         () = session.is_over() => closed(),
         () = line.silence.is_too_long() => {
             Ended::new(PROTOCOL, "timed out after 10 seconds without a response")
         }
     };
-    // They are a pair.
+    // This cannot fail, because the halves come from one socket.
     if let Ok(socket) = to.reunite(from.from) {
         close(socket, &ended).await;
     }
     session.end().await;
 }
 
-/// Tells a client why it cannot come in. Its page is told nothing of a refused request for a socket.
+/// Tells a client why it is refused. The socket is opened first, because browsers hide the reason
+/// for a failed upgrade.
 pub(super) async fn refuse<S>(stream: S, ended: &Ended)
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -72,14 +73,15 @@ where
 {
     let config = WebSocketConfig::default()
         .read_buffer_size(READ_BYTES)
-        // Each message by itself: in one record of TLS they would come together, at the end of the last.
+        // Write each message separately. In one TLS record, they would all arrive only with the
+        // last.
         .write_buffer_size(0)
         .max_message_size(Some(MESSAGE_BYTES_MAX))
         .max_frame_size(Some(MESSAGE_BYTES_MAX));
     WebSocketStream::from_raw_socket(stream, Role::Server, Some(config)).await
 }
 
-/// Says why.
+/// Closes the socket with a reason.
 async fn close<S>(mut socket: WebSocketStream<S>, ended: &Ended)
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -88,7 +90,7 @@ where
     reason.truncate(reason.floor_char_boundary(REASON_BYTES_MAX));
     let code = u16::try_from(CODES + ended.code).unwrap_or(u16::MAX).into();
     let said = async {
-        // If the client closed it, it needs no reason, only the answer that the library keeps for it.
+        // If the client closed first, it only needs the reply that the library has queued.
         let _ = socket.close(Some(CloseFrame { code, reason: reason.into() })).await;
         let _ = socket.flush().await;
     };
@@ -96,11 +98,11 @@ where
     hang_up(socket.get_mut()).await;
 }
 
-/// What both directions know of the line.
+/// The state shared by the reading and writing halves.
 struct Line {
     window: Mutex<Window>,
     silence: Silence,
-    /// There may be room for another piece.
+    /// Signals that the window may have room for another chunk.
     answered: Notify,
 }
 
@@ -115,11 +117,11 @@ impl Line {
     }
 }
 
-/// The client's bytes, whatever messages they came in.
+/// The client's messages as a byte stream.
 struct Incoming<'a, S> {
     from: SplitStream<WebSocketStream<S>>,
     line: &'a Line,
-    /// Of the last message.
+    /// The rest of the last message.
     left: Bytes,
 }
 
@@ -141,7 +143,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncRead for Incoming<'_, S> {
                     self.line.window().on_pong(Instant::now(), &said);
                     self.line.answered.notify_one();
                 }
-                // The first is answered by the library.
+                // The library answers pings.
                 Some(Ok(Message::Ping(_) | Message::Frame(_))) => {}
                 Some(Ok(Message::Text(_))) => {
                     return Poll::Ready(Err(io::Error::other("only binary messages are accepted")));
@@ -166,7 +168,7 @@ fn in_words(error: Error) -> io::Error {
     }
 }
 
-/// Writes what is queued until the session is to be closed, with pings between the pieces.
+/// Writes queued output until the session is to be closed, with pings between the chunks.
 async fn write<S>(
     session: &Session,
     to: &mut SplitSink<WebSocketStream<S>, Message>,

@@ -1,5 +1,5 @@
-//! What the door shows in TLS: browsers a certificate that they trust, if there is one; programs of chatty
-//! the cluster's own, which they accept and no other.
+//! TLS for the TCP gateway. Browsers get a publicly trusted certificate, if one is configured.
+//! Native clients get the cluster's certificate, the only one they accept.
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -20,12 +20,12 @@ use crate::config::Certificate;
 use crate::credentials::Proof;
 use crate::files;
 
-/// What programs of chatty ask for, as over QUIC.
+/// The ALPN protocol of native clients, the same as over QUIC.
 const PROGRAMS: &[u8] = b"chatty-c/1";
-/// What browsers ask for.
+/// The ALPN protocol of browsers.
 const BROWSERS: &[u8] = b"http/1.1";
 
-/// The certificates as they are now. Clones are the same.
+/// The current certificates. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Certificates(Arc<Inner>);
 
@@ -38,23 +38,23 @@ struct Inner {
 struct Shown {
     to_programs: Option<Arc<ServerConfig>>,
     to_browsers: Option<Arc<ServerConfig>>,
-    /// When what browsers are shown is good.
+    /// The validity of the certificate for browsers.
     validity: Option<Validity>,
-    /// What the files of browsers held.
+    /// The last loaded contents of its files.
     read: Option<(String, String)>,
 }
 
-/// Who asked for a connection.
+/// An accepted connection, by kind of client.
 pub(super) enum Asked {
     /// A browser, or whoever speaks HTTP.
     Browser(Box<TlsStream<TcpStream>>),
-    /// A program of chatty.
+    /// A native chatty client.
     Program(Box<TlsStream<TcpStream>>),
 }
 
 impl Certificates {
-    /// Those of a server that begins. What is wrong with the files of the page is logged: the server does
-    /// without.
+    /// Loads the certificates at startup. If the web certificate is unusable, the error is logged
+    /// and the server runs without it.
     pub(crate) fn new(files: Option<Certificate>, proof: &Proof) -> Self {
         let this = Self(Arc::new(Inner { files, shown: RwLock::default() }));
         this.show_cluster(proof);
@@ -64,7 +64,7 @@ impl Certificates {
         this
     }
 
-    /// Shows programs this certificate of the cluster from now on.
+    /// Presents this cluster certificate to native clients from now on.
     pub(crate) fn show_cluster(&self, proof: &Proof) {
         let authorities = CertificateDer::pem_slice_iter(proof.authority_pem.as_bytes());
         let chain = CertificateDer::pem_slice_iter(proof.credentials.cert_pem.as_bytes()).take(1);
@@ -74,15 +74,15 @@ impl Certificates {
         });
         match shown {
             Ok(config) => self.change(|shown| shown.to_programs = Some(config)),
-            // It served the endpoint a moment ago.
+            // Unlikely, since the QUIC endpoint just accepted it.
             Err(why) => tracing::error!("cannot offer TLS over TCP to native clients: {why}"),
         }
     }
 
-    /// Takes the files of the page as they are now; tells what is new, if something is.
+    /// Reloads the web certificate. Returns a message if it changed.
     ///
     /// # Errors
-    /// They cannot be used. What was shown before is shown further.
+    /// The files are unusable. The previous certificate stays in use.
     pub(crate) fn reload(&self) -> Result<Option<String>, String> {
         let Some(paths) = &self.0.files else { return Ok(None) };
         let goes_on = || {
@@ -109,7 +109,7 @@ impl Certificates {
         Ok(Some("loaded a new certificate for the web app".to_owned()))
     }
 
-    /// When the certificate for browsers is good, if there is one.
+    /// Returns the validity of the certificate for browsers, if there is one.
     pub(crate) fn validity(&self) -> Option<Validity> {
         self.shown().validity
     }
@@ -122,10 +122,10 @@ impl Certificates {
         change(&mut self.0.shown.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// A handshake; the client says first who it is.
+    /// Performs a handshake, choosing the certificate by the client's ALPN protocols.
     ///
     /// # Errors
-    /// Why there is no connection.
+    /// Why the handshake failed.
     pub(super) async fn accept(&self, stream: TcpStream) -> Result<Asked, String> {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await;
         let hello = hello.map_err(|error| error.to_string())?;
@@ -173,7 +173,7 @@ pub(super) fn certified(
     })
 }
 
-/// What browsers are shown, and when it is good.
+/// Builds the TLS configuration for browsers, and returns it with the certificate's validity.
 fn for_browsers(pem: &str, key: &str) -> Result<(Arc<ServerConfig>, Option<Validity>), String> {
     let chain = chain(pem)?;
     let validity = chain.first().and_then(|leaf| Validity::of(leaf).ok());

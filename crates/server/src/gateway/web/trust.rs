@@ -1,5 +1,5 @@
-//! Whether browsers open this server's page. A page that they do not trust fails without a word, also when another
-//! server's page looks for a server to move to. So the operator is told beforehand.
+//! Checks whether browsers will trust this server's web app. An untrusted certificate fails
+//! silently, also during failover from another server, so the operator is warned in advance.
 
 use std::time::SystemTime;
 
@@ -13,7 +13,8 @@ use super::tls::{certified, chain};
 use crate::config::Web;
 use crate::files;
 
-/// Why people elsewhere cannot open the page, if they cannot. What a proxy in front shows is its own.
+/// Returns why remote browsers cannot open the web app, if they cannot. A reverse proxy's
+/// certificate is not checked.
 pub(crate) fn distrust(web: &Web) -> Option<String> {
     if web.listen.is_empty() {
         return Some("disabled: set listen in [web]".to_owned());
@@ -37,8 +38,8 @@ pub(crate) fn distrust(web: &Web) -> Option<String> {
     Some(format!("browsers do not trust it: {file}: {why}"))
 }
 
-/// Whether a browser at that time takes a certificate for that page, as far as this can be known without its
-/// list of authorities.
+/// Checks that a browser would accept a certificate for this address at this time, as far as
+/// possible without its root store.
 fn judge(pem: &str, key: &str, address: &str, now: SystemTime) -> Result<(), String> {
     let chain = chain(pem)?;
     certified(chain.clone(), key)?;
@@ -91,7 +92,7 @@ mod tests {
         params
     }
 
-    /// A certificate for a name with that of its authority behind it, and its key.
+    /// Returns a certificate for this name, its authority's certificate, and its key.
     fn issued(name: &str) -> (String, String, String) {
         let (authority_key, key) = (KeyPair::generate().unwrap(), KeyPair::generate().unwrap());
         let mut authority = params("authority.example");
@@ -103,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn each_reason_why_a_browser_does_not_trust_a_page_is_told() {
+    fn each_certificate_problem_is_reported() {
         let now = SystemTime::now();
         let (leaf, authority, key) = issued("chat.example.org");
         let whole = format!("{leaf}{authority}");
@@ -128,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_says_what_keeps_people_elsewhere_from_its_page() {
+    fn web_configuration_problems_are_reported() {
         let folder = tempfile::tempdir().unwrap();
         let (leaf, authority, key) = issued("chat.example.org");
         let certificate = |chain: String| {

@@ -1,4 +1,4 @@
-//! How a request becomes a WebSocket (RFC 6455, section 4.2).
+//! The WebSocket opening handshake (RFC 6455, section 4.2).
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -14,9 +14,9 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use super::pages::{Answer, empty, put, say};
 use super::{Caller, Door, origin, socket};
 
-/// What the socket speaks: the protocol of clients, in its first major version.
+/// The subprotocol: the client protocol, major version 1.
 const PROTOCOL: &str = "chatty-c.1";
-/// Shows that the request was understood and is no accident.
+/// The GUID that the RFC specifies for computing `Sec-WebSocket-Accept`.
 const MAGIC: &[u8] = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 /// Accepts a socket, and serves it from then on.
@@ -32,7 +32,7 @@ pub(super) fn upgrade(
     let from = origin::client(caller.from, request.headers(), &door.0.web.trusted_proxies);
     let (door, upgraded) = (door.clone(), hyper::upgrade::on(request));
     tokio::spawn(async move {
-        // If it left meanwhile, there is nobody to serve.
+        // The client may have disconnected meanwhile.
         let Ok(upgraded) = upgraded.await else { return };
         let (stream, sessions) = (TokioIo::new(upgraded), &door.0.sessions);
         match sessions.place(from) {
@@ -48,7 +48,7 @@ pub(super) fn upgrade(
     Ok(answer)
 }
 
-/// The proof that the request was understood.
+/// Validates the request and computes `Sec-WebSocket-Accept`.
 fn accept(headers: &HeaderMap) -> Result<HeaderValue, &'static str> {
     let has = |name: HeaderName, wanted: &str| {
         let values = headers.get_all(name).iter().filter_map(|value| value.to_str().ok());
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_request_is_accepted_as_the_standard_says() {
+    fn handshake_matches_the_rfc_example() {
         let mut headers = HeaderMap::new();
         for (name, value) in [
             (CONNECTION, "keep-alive, Upgrade"),

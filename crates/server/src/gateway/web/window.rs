@@ -1,8 +1,8 @@
-//! How much may be under way to a browser, and when to ask it for a sign of life.
+//! Flow control for WebSocket clients: how much may be in flight, and when to ping.
 //!
-//! A kernel takes megabytes and says "sent". On a slow line whatever is asked then waits behind old lines
-//! for minutes. So pings stand between the pieces, and only so much goes out beyond the last answered one
-//! as the line carries in a second.
+//! The kernel buffers megabytes and reports them as sent. On a slow link, a response would then
+//! wait behind old messages for minutes. So pings are sent between chunks, and the data beyond the
+//! last answered ping is limited to what the link carries in a second.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -13,44 +13,44 @@ use tokio::time::Instant;
 use crate::gateway::pieces::PIECE_BYTES;
 
 const PIECE: u64 = PIECE_BYTES as u64;
-/// The most bytes under way, however fast the line is: 5 Mbit/s at 100 ms.
+/// The maximum window, however fast the link is: 5 Mbit/s at 100 ms.
 const BYTES_MAX: u64 = 64 << 10;
-/// The most bytes under way at first: what a new connection of TCP sends before it waits.
+/// The initial window, which matches TCP's initial congestion window.
 const BYTES_FIRST: u64 = 16 << 10;
-/// However slow the line is, two pieces may be under way: one is on the line while the answer to the other comes.
+/// The minimum window of two chunks: one is in transit while the other is acknowledged.
 const BYTES_MIN: u64 = 2 * PIECE;
-/// How long what is under way may take.
+/// The target time for delivering the data in flight.
 const SPAN: Duration = Duration::from_secs(1);
-/// The most bytes handed over between two pings. A line may become slow while all that is under way. So even a line of
-/// 1 KB/s answers something every few seconds.
+/// The maximum bytes between two pings. A link may slow down with a full window, and even at 1 KB/s
+/// it must answer every few seconds.
 const UNPINGED_MAX: u64 = 6 * PIECE;
-/// How often to ping while nothing is said.
+/// The ping interval while idle.
 const PING_EVERY: Duration = Duration::from_secs(5);
 /// The most pings whose answers are timed.
 const TIMED: usize = 8;
 
-/// See the module. Counts payload, not what frames and TLS put around it.
+/// The send window of one socket. It counts payload, excluding WebSocket and TLS overhead.
 #[derive(Debug)]
 pub(super) struct Window {
     size: u64,
-    /// Handed over so far.
+    /// The total bytes sent.
     sent: u64,
-    /// The same at the last ping.
+    /// The total at the last ping.
     pinged: u64,
     pinged_at: Option<Instant>,
-    /// The same at the last ping that was answered.
+    /// The total at the last answered ping.
     answered: u64,
     timed: VecDeque<Timed>,
-    /// The fastest answer, when nothing was in its way: what the distance costs.
+    /// The fastest answer so far, which estimates the round trip without queueing.
     quickest: Duration,
 }
 
 /// A ping that waits for its answer.
 #[derive(Debug)]
 struct Timed {
-    /// What had been handed over.
+    /// The total bytes sent before it.
     mark: u64,
-    /// Of that, what was under way.
+    /// How many of those were in flight.
     under_way: u64,
     at: Instant,
 }
@@ -68,25 +68,24 @@ impl Window {
         }
     }
 
-    /// Whether another piece may go.
+    /// Whether another chunk may be sent.
     pub(super) const fn has_room(&self) -> bool {
         self.sent - self.answered + PIECE <= self.size
     }
 
-    /// This many bytes were handed over.
+    /// Records sent bytes.
     pub(super) fn on_sent(&mut self, bytes: usize) {
         self.sent += u64::try_from(bytes).unwrap_or(u64::MAX);
     }
 
-    /// When the next ping is due; `None`: at once, as at the beginning and when enough was sent since the
-    /// last one.
+    /// Returns when the next ping is due. `None` means now, as at the start and after enough data.
     pub(super) fn next_ping(&self) -> Option<Instant> {
         let pinged_at = self.pinged_at?;
         let is_enough = self.sent - self.pinged >= (self.size / 4).min(UNPINGED_MAX);
         (!is_enough).then(|| pinged_at + PING_EVERY)
     }
 
-    /// What the next ping says; it goes now.
+    /// Records a ping that is sent now, and returns its payload.
     pub(super) fn ping(&mut self, now: Instant) -> Bytes {
         self.pinged = self.sent;
         self.pinged_at = Some(now);
@@ -97,7 +96,7 @@ impl Window {
         Bytes::copy_from_slice(&self.sent.to_be_bytes())
     }
 
-    /// An answer came. One that answers no ping is a sign of life and no more.
+    /// Handles a pong. One that matches no ping is only a sign of life.
     pub(super) fn on_pong(&mut self, now: Instant, said: &[u8]) {
         let Ok(mark) = said.try_into().map(u64::from_be_bytes) else { return };
         if mark > self.pinged {
@@ -109,7 +108,7 @@ impl Window {
         }
     }
 
-    /// It took this long until this many bytes had gone and were answered.
+    /// Adjusts the window, given that this many bytes took this long to be acknowledged.
     fn learn(&mut self, bytes: u64, took: Duration) {
         self.quickest = self.quickest.min(took);
         let waited = took - self.quickest;
@@ -118,7 +117,7 @@ impl Window {
         if waited > SPAN {
             self.size = in_time.clamp(BYTES_MIN, self.size);
         } else if in_time > self.size {
-            // Few bytes say little about many.
+            // A small sample is unreliable, so at most double the window.
             self.size = in_time.min(2 * self.size).min(BYTES_MAX);
         }
     }
@@ -128,7 +127,7 @@ impl Window {
 mod tests {
     use super::*;
 
-    /// What a line did in a minute in which there was always something to send.
+    /// The result of simulating a saturated link for a minute.
     struct Minute {
         carried: u64,
         under_way_max: u64,
@@ -136,7 +135,8 @@ mod tests {
         silence_max: Duration,
     }
 
-    /// A line that takes so long for a piece, by the time since the beginning, and whose answers come so long after.
+    /// Simulates a link. `piece` gives the time per chunk as a function of elapsed time, and
+    /// `answer` is the delay of pongs.
     fn minute(piece: impl Fn(Duration) -> Duration, answer: Duration) -> Minute {
         let start = Instant::now();
         let (mut window, mut pongs) = (Window::new(), VecDeque::new());
@@ -164,14 +164,14 @@ mod tests {
     }
 
     #[test]
-    fn a_line_of_1_kb_a_second_is_kept_busy_and_answers_every_few_seconds() {
+    fn slow_link_stays_busy_and_answers_every_few_seconds() {
         let slow = minute(|_| Duration::from_secs(1), Duration::from_millis(100));
         assert!(slow.silence_max < PING_EVERY, "{:?}", slow.silence_max);
         assert!(slow.carried > 55 * PIECE, "{} bytes", slow.carried);
     }
 
     #[test]
-    fn a_line_that_becomes_slow_while_it_is_full_is_heard_of_before_it_counts_as_dead() {
+    fn link_that_slows_down_answers_before_the_timeout() {
         let (fast, slow) = (Duration::from_micros(100), Duration::from_secs(1));
         let piece = |since: Duration| if since < Duration::from_secs(10) { fast } else { slow };
         let seen = minute(piece, Duration::from_millis(100));
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fast_line_has_64_kib_under_way_and_no_more_however_long_it_is() {
+    fn fast_link_has_64_kib_in_flight_at_any_latency() {
         for answer in [Duration::from_millis(20), Duration::from_millis(1500)] {
             let fast = minute(|_| Duration::from_micros(100), answer);
             assert_eq!(fast.under_way_max, BYTES_MAX, "{answer:?}");
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_to_no_ping_makes_no_room() {
+    fn unsolicited_pong_does_not_open_the_window() {
         let (now, mut window) = (Instant::now(), Window::new());
         while window.has_room() {
             window.on_sent(PIECE_BYTES);

@@ -1,4 +1,4 @@
-//! A machine that was cloned with its memory: one run of a server goes on twice.
+//! A machine that was cloned with its memory, so that one run of a server continues twice.
 
 use std::path::Path;
 use std::sync::{Mutex, OnceLock};
@@ -12,11 +12,12 @@ use super::*;
 use crate::store::FjallStore;
 
 impl Made {
-    /// The configuration of s3, and of its clone: another machine, with what else the first has.
+    /// Returns the configurations of s3 and of its clone, which differs only in its port and data
+    /// folder.
     fn clones(&self) -> (Config, Config) {
         let original = config::load(&self.config("s3")).unwrap();
         let mut clone = original.clone();
-        // None of the three servers has it.
+        // None of the three servers uses this port.
         clone.listen.set_port(self.ports.base() + 3);
         clone.data = original.data.with_file_name("clone");
         std::fs::create_dir(&clone.data).unwrap();
@@ -45,7 +46,7 @@ impl Lines {
         LINES.get_or_init(begin).clone()
     }
 
-    /// Whether `FORK` was said of that run, in a line with these words.
+    /// Whether a `FORK` error with this text was logged for the run.
     fn fork(&self, origin: Origin, words: &str) -> bool {
         let (bytes, log) = (self.0.lock().unwrap(), Log::of(origin).to_string());
         String::from_utf8_lossy(&bytes).lines().any(|line| {
@@ -78,7 +79,7 @@ fn run(config: &Config, origin: Origin) -> Running {
     Running::start_as(config.clone(), origin, |store| store).unwrap()
 }
 
-/// Attaches to the server that listens there, again and again until it is ready.
+/// Attaches to the server with this configuration, retrying until it is ready.
 async fn attach(made: &Made, config: &Config) -> Client {
     let attached = async {
         loop {
@@ -97,7 +98,7 @@ fn mid() -> Mid {
     Mid::at(Clock::start().now().wall_ms, random::bits128().unwrap())
 }
 
-/// Says new things until one is refused.
+/// Sends messages until one is refused.
 async fn refused(client: &mut Client) -> Refused {
     for request in 1000..2000 {
         client.say_as("lobby", "once more", mid(), request).await;
@@ -125,7 +126,7 @@ fn events(data: &Path, origin: Origin) -> Vec<Arc<LogEvent>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_clone_of_a_running_server_takes_no_writes_and_what_the_original_says_stays() {
+async fn clone_of_a_running_server_accepts_no_writes_and_the_original_is_unaffected() {
     let (lines, made, origin) = (Lines::gather(), make(3), origin());
     let (s1, s2) = (made.start("s1").await, made.start("s2").await);
     let (config, clone_config) = made.clones();
@@ -169,7 +170,7 @@ async fn a_clone_of_a_running_server_takes_no_writes_and_what_the_original_says_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clones_that_wrote_apart_take_no_more_writes_and_no_event_changes_its_content() {
+async fn diverged_clones_stop_writing_and_no_event_changes() {
     let (lines, made, origin) = (Lines::gather(), make(3), origin());
     let (config, clone_config) = made.clones();
     let (original, clone) = (run(&config, origin), run(&clone_config, origin));
@@ -189,7 +190,7 @@ async fn clones_that_wrote_apart_take_no_more_writes_and_no_event_changes_its_co
         assert_eq!(status(client).await.state, ServerState::ReadOnly);
     }
     lines.wait_for_fork(origin, "as if the machine had been cloned").await;
-    // Whoever said something says it again elsewhere, as every client does.
+    // Senders retry on another server, as every client does.
     let mut bob = made.attach("s1").await;
     bob.say_as("lobby", "of the original", a, 1).await;
     bob.say_as("lobby", "of the clone", c, 2).await;
@@ -209,7 +210,7 @@ async fn clones_that_wrote_apart_take_no_more_writes_and_no_event_changes_its_co
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn copies_of_one_length_of_a_run_and_its_clone_are_told_when_their_servers_link() {
+async fn forked_logs_of_equal_length_are_detected_when_servers_link() {
     let (lines, made, origin) = (Lines::gather(), make(3), origin());
     let (config, clone_config) = made.clones();
     let mut held = Vec::new();

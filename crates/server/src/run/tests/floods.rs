@@ -1,4 +1,4 @@
-//! Load that is too much, by clients that keep to nothing: what they are told, and what is bounded.
+//! Overload by misbehaving clients: how they are refused, and what stays bounded.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use super::slow::{Pace, Slow, say};
 use super::*;
 
-/// A server with other bounds, on a disk of that pace.
+/// Starts a server with custom limits on a slow disk.
 fn start_with(made: &Made, name: &str, pace: &Arc<Pace>, set: impl FnOnce(&mut Limits)) -> Running {
     let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
     let mut config = config::load(&made.config(name)).unwrap();
@@ -50,7 +50,7 @@ fn long(nth: u64) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_flood_is_refused_with_the_time_at_which_it_is_taken() {
+async fn flood_is_refused_with_a_retry_delay() {
     let made = make(1);
     let server = start_with(&made, "s1", &Arc::default(), |limits| limits.session_rate = 50);
     let mut ann = made.attach("s1").await;
@@ -78,18 +78,18 @@ async fn a_flood_is_refused_with_the_time_at_which_it_is_taken() {
     assert!(taken as u64 <= most, "{taken} of 400 were taken, {most} may be");
     let (first, wait) = refused.pop_first().unwrap();
     tokio::time::sleep(Duration::from_millis(wait.into())).await;
-    // What was asked behind it took out of the bucket as well, if it was let through.
+    // Later requests that were accepted also used tokens from the bucket.
     patiently(&mut ann, &format!("text {first}"), mid(first), 1000).await;
     stop(server).await;
 }
 
-/// Bytes that wait for a client that does not read, in these tests.
+/// The queue limit for a client that does not read, in these tests.
 const QUEUE_BYTES: usize = 64 * 1024;
-/// What may be on its way besides: the client's window, and a write.
+/// What may be in flight in addition: the client's window and one write.
 const ON_THE_WAY: usize = 1_250_000 + 64 * 1024;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_that_does_not_read_is_told_of_a_gap_and_finds_everything_in_the_history() {
+async fn stalled_client_gets_a_gap_and_finds_everything_in_the_history() {
     let made = make(1);
     let server =
         start_with(&made, "s1", &Arc::default(), |limits| limits.session_queue_bytes = QUEUE_BYTES);
@@ -116,7 +116,7 @@ async fn a_client_that_does_not_read_is_told_of_a_gap_and_finds_everything_in_th
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_whose_disk_hangs_refuses_with_a_time_and_fetches_what_it_did_not_take() {
+async fn server_with_a_hung_disk_refuses_writes_and_catches_up_later() {
     let made = make(3);
     let pace = Arc::new(Pace::default());
     let servers = vec![
@@ -135,7 +135,7 @@ async fn a_server_whose_disk_hangs_refuses_with_a_time_and_fetches_what_it_did_n
     }
     let mid = Mid::at(Clock::start().now().wall_ms, 1);
     carl.say_as("lobby", "too much", mid, 10).await;
-    // Had it been taken, it would be answered once the disk has it: not now.
+    // If it had been accepted, the response would wait for the disk.
     let refused = carl.answer_to(10).await.unwrap_err();
     assert_eq!((refused.code, refused.reason.as_str()), (Code::Busy, "the disk can't keep up"));
     assert!(refused.retry_ms > 0, "{refused:?}");
@@ -154,7 +154,7 @@ async fn a_server_whose_disk_hangs_refuses_with_a_time_and_fetches_what_it_did_n
     }
 }
 
-/// Connects to a server, and says nothing.
+/// Connects to a server without sending anything.
 async fn dial(made: &Made) -> (Endpoint, Connection) {
     let endpoint = Endpoint::client().unwrap();
     let trust = Trust::pinned(made.cluster.authority).unwrap();
@@ -163,7 +163,7 @@ async fn dial(made: &Made) -> (Endpoint, Connection) {
     (endpoint, connection)
 }
 
-/// Attaches to a server once, if it lets one more in.
+/// Tries once to attach to a server.
 async fn attach_once(made: &Made) -> Option<Client> {
     let (endpoint, connection) = dial(made).await;
     let attached = async {
@@ -180,18 +180,18 @@ async fn attach_once(made: &Made) -> Option<Client> {
 }
 
 impl Client {
-    /// Announces a frame of so many bytes, and sends the first of it.
+    /// Announces a frame of this size, and sends only its start.
     async fn announce(self, bytes: u32) -> (Endpoint, Connection, chatty_net::SendStream) {
         let mut to = self.to.into_stream();
-        // In one piece: it may be refused as soon as it is announced.
+        // One write, because the server may refuse as soon as it sees the length.
         to.write_all(&[&bytes.to_be_bytes()[..], &[1; 100]].concat()).await.unwrap();
-        // Dropped, the stream would end.
+        // Dropping these would end the stream.
         (self._endpoint, self.connection, to)
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
+async fn oversized_frames_are_refused_before_and_after_attach() {
     let made = make(1);
     let server = made.start("s1").await;
     let why = async |client: Client, bytes| {
@@ -204,7 +204,7 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
     let long = why(made.connect("s1").await, 524_289).await;
     assert!(long.contains("524289 bytes exceeds the limit of 65536"), "{long}");
 
-    // A cursor that names the runs of many years is no flood.
+    // A cursor with many years of runs is legitimate.
     let mut ann = made.connect("s1").await;
     let run = |n| chatty_core::id::Log::of(Origin::new(u128::MAX - n));
     let cursor: Vector = (0..15_000).map(|n| (run(n), 1 << 40)).collect();
@@ -221,8 +221,8 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
     let long = why(ann, 65_537).await;
     assert!(long.contains("exceeds the limit of 65536"), "{long}");
 
-    // So many of these at once, whoever they are (they need not come in the order in which they were
-    // announced); an ordinary attach takes no such place.
+    // Only a limited number of these are allowed at once, from any clients and in any order. An
+    // ordinary attach does not count.
     let (mut held, mut closed) = (Vec::new(), JoinSet::new());
     for _ in 0..257 {
         let announced = made.connect("s1").await.announce(524_288).await;
@@ -239,7 +239,7 @@ async fn a_client_sends_long_frames_neither_before_it_attached_nor_after() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_address_has_no_more_clients_than_its_part() {
+async fn clients_per_address_are_limited() {
     let made = make(1);
     let text = std::fs::read_to_string(made.config("s1")).unwrap();
     let few = text.replace("# address_sessions = 5000", "address_sessions = 2");
@@ -247,7 +247,7 @@ async fn one_address_has_no_more_clients_than_its_part() {
     std::fs::write(made.config("s1"), few).unwrap();
     let server = made.start("s1").await;
     let _ann = made.attach("s1").await;
-    // One place is left for two who say nothing. The server may see either of them first.
+    // Two silent connections compete for the last permit. The server may see either first.
     let ((_here, one), (_there, other)) = (dial(&made).await, dial(&made).await);
     let turned_away = async {
         tokio::select! {
@@ -259,7 +259,7 @@ async fn one_address_has_no_more_clients_than_its_part() {
     let full = close::reason(&why);
     assert!(full.contains("too many clients at your address; try another server"), "{full}");
     assert_eq!(silent.close_reason(), None, "two are there");
-    // Whoever goes leaves his place.
+    // Closing a connection releases its permit.
     silent.close(0_u32.into(), b"");
     let again = async {
         while attach_once(&made).await.is_none() {

@@ -1,5 +1,5 @@
-//! A peer of a newer minor version: what it says beyond this version harms nothing, and what it
-//! writes is kept and passed on.
+//! A peer with a newer minor version: its unknown frames and fields are harmless, and its unknown
+//! events are stored and forwarded.
 
 use chatty_core::event::{Body, Boot, CHAIN_START, Event as LogEvent, Msg};
 use chatty_core::id::{AccountId, Log, RoomId};
@@ -15,7 +15,7 @@ use chatty_net::{Identity, ServerEndpointConfig};
 use super::*;
 use crate::store::FjallStore;
 
-/// Frames and events that no version before it knows.
+/// A frame kind and an event kind that this version does not know.
 const NEW_FRAME: u8 = 201;
 const NEW_EVENT: u16 = 60_001;
 
@@ -114,7 +114,7 @@ impl Newer {
         self.say(Class::Live, &Frame::Events(events)).await;
     }
 
-    /// The first frame that fits; pings are answered meanwhile.
+    /// Returns the first matching frame, answering pings meanwhile.
     async fn find<T>(&mut self, fits: impl Fn(Frame) -> Option<T>) -> T {
         let found = async {
             loop {
@@ -152,7 +152,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     bob.find(|item| matches!(item, Item::RoomOpened(_)).then_some(())).await;
     let mut newer = Newer::link(&made).await;
 
-    // Unknown frames on every stream, of no length and of some.
+    // Send unknown frames on every stream, both empty and not.
     for class in Class::ALL {
         newer.say_raw(class, NEW_FRAME, b"").await;
         newer.say_raw(class, NEW_FRAME, &[7; 3000]).await;
@@ -164,7 +164,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     let msg = Body::Msg(Msg { nick: "zoe".into(), text: "from the future".into() });
     newer.write(lobby, msg.kind(), msg.encode()).await;
 
-    // Acknowledged: on the disk of s1, with the chain over what it cannot read.
+    // s1 acknowledges that it stored the events, with a chain that covers the unknown ones.
     let (log, chain) = (Log::of(newer.origin), newer.chain);
     let held = |frame| match frame {
         Frame::Have(haves) | Frame::Vector(haves) => {
@@ -173,7 +173,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
         _ => None,
     };
     assert_eq!(newer.find(held).await, Have { log, upto: 3, chain });
-    // Forwarded: what came after it is shown on s2, and no server shows it before the rest is there.
+    // They are forwarded: s2 shows the later message, which requires all events before it.
     assert_eq!(bob.find(text_of).await, "from the future");
     // Known traffic goes on, both ways, over the same link.
     let mut ann = made.attach("s1").await;
@@ -195,7 +195,7 @@ async fn a_peer_of_a_newer_minor_version_is_linked_and_its_unknown_events_are_ke
     newer.endpoint.close("done");
     for (server, name) in [(s1, "s1"), (s2, "s2")] {
         stop(server).await;
-        // Byte by byte on the disk, also on the one that got it from s1.
+        // They are stored unchanged, also on the server that got them from s1.
         let config = config::load(&made.config(name)).unwrap();
         let store = FjallStore::open(&config.data.join("db")).unwrap();
         let query = Query::Events { log, from: 1, to: 3, bytes_max: usize::MAX };

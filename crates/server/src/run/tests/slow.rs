@@ -1,4 +1,4 @@
-//! One slow or dead disk of three: whoever is attached elsewhere does not notice it.
+//! One slow or failed disk out of three does not affect the clients of the other servers.
 
 use std::sync::{Condvar, Mutex as StdMutex};
 
@@ -25,11 +25,11 @@ pub(super) struct State {
     pub(super) held: bool,
     /// Added to every write.
     delay: Duration,
-    /// Whether a write waits for the disk to go on.
+    /// Whether a write is blocked.
     waiting: bool,
-    /// Whether no write is confirmed any more.
+    /// Whether all writes fail.
     dead: bool,
-    /// Writes that are done.
+    /// The number of completed writes.
     done: u64,
 }
 
@@ -63,7 +63,7 @@ impl Store for Slow {
         if dead {
             return Err(StoreError::Unusable("no write is confirmed".into()));
         }
-        // The slowness itself, nothing is waited for.
+        // This simulates the slow disk; it does not wait for anything.
         std::thread::sleep(delay);
         let done = self.inner.commit(batch);
         self.pace.set(|state| state.done += 1);
@@ -75,7 +75,7 @@ impl Store for Slow {
     }
 }
 
-/// Three servers, the third on a disk of that pace.
+/// Starts three servers, the third on a slow disk.
 async fn start(made: &Made, pace: &Arc<Pace>) -> Vec<Running> {
     let mut servers = vec![made.start("s1").await, made.start("s2").await];
     let origin = Origin::at(Clock::start().now().wall_ms, random::bits128().unwrap());
@@ -85,7 +85,7 @@ async fn start(made: &Made, pace: &Arc<Pace>) -> Vec<Running> {
     servers
 }
 
-/// Says something and waits until it is replicated.
+/// Sends a message and waits until it is replicated.
 pub(super) async fn say(client: &mut Client, text: &str) -> Sent {
     client.say("lobby", text).await;
     client
@@ -129,12 +129,12 @@ async fn while_the_fsync_of_one_server_hangs_the_clients_of_the_others_are_serve
         }
     };
     tokio::time::timeout(LIMIT, in_time).await.expect("a write of s3 hangs");
-    // What is said on the slow server reaches the others, whose disks have it long before.
+    // A message sent on the slow server reaches the others, whose disks store it much sooner.
     carl.say("lobby", "slowly").await;
     let heard = |item| text_of(item).filter(|text| text == "slowly");
     bob.find(heard).await;
-    // On the slow server's disk there is nothing of all that, so its clients are shown nothing: what
-    // Dave asks now is answered behind whatever he was shown.
+    // The slow server's disk has none of these messages, so its clients see nothing. The response
+    // to Dave's request would follow any message that they were shown.
     let request = RequestId(77);
     dave.ask(Request::Ping(Plain { request })).await;
     dave.find(|item| match item {
@@ -178,7 +178,7 @@ async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_other
     for n in 0..sends {
         say(&mut ann, &format!("text {n}")).await;
     }
-    // One after the other: had each waited for that disk, it would have written as often.
+    // The sends were sequential, so if each had waited for that disk, it would have as many writes.
     let writes = pace.get(|state| state.done);
     assert!(writes < sends / 2, "{sends} sends in the time of {writes} writes of the slow disk");
 
@@ -193,7 +193,7 @@ async fn an_fsync_of_500_ms_on_one_server_does_not_slow_the_clients_of_the_other
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_whose_disk_fails_ends_itself_and_says_so() {
+async fn server_with_a_failed_disk_exits_with_the_reason() {
     let (made, pace) = (make(3), Arc::new(Pace::default()));
     let mut servers = start(&made, &pace).await;
     let (mut ann, mut carl) = (made.attach("s1").await, made.attach("s3").await);

@@ -1,4 +1,4 @@
-//! The door over TCP, as browsers and programs use it.
+//! The TCP gateway, as browsers and native clients use it.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -22,7 +22,7 @@ use crate::encode::encode;
 
 mod turned_away;
 
-/// What a page says first; the rest of its headers follow.
+/// The start of a WebSocket upgrade request. More headers follow.
 const SOCKET: &str = "GET /ws HTTP/1.1\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\
                       Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: chatty-c.1\r\n\
                       Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
@@ -36,7 +36,7 @@ impl Made {
         TcpStream::connect(self.address()).await.unwrap()
     }
 
-    /// Asks for a socket; gives the head of the answer.
+    /// Requests a WebSocket upgrade, and returns the head of the response.
     async fn ask_for_socket(&self, headers: &str) -> (String, TcpStream) {
         let mut stream = self.tcp().await;
         stream.write_all(format!("{SOCKET}{headers}\r\n").as_bytes()).await.unwrap();
@@ -47,7 +47,7 @@ impl Made {
         (String::from_utf8(head).unwrap(), stream)
     }
 
-    /// The whole answer to a request of one line and these headers.
+    /// Returns the whole response to a GET request with these headers.
     async fn get(&self, path: &str, headers: &str) -> String {
         let (mut stream, host) = (self.tcp().await, self.address());
         let host =
@@ -59,14 +59,14 @@ impl Made {
         answer
     }
 
-    /// A program that came over TCP.
+    /// Connects a native client over TCP.
     async fn program(&self) -> TlsStream<TcpStream> {
         let proof = credentials::load(&config::load(&self.config("s1")).unwrap()).unwrap();
         let name = format!("{:032x}.chatty", proof.identity.cluster.bits());
         tls(self, &proof.authority_pem, &name, b"chatty-c/1").await.unwrap()
     }
 
-    /// A page that is open.
+    /// Connects a browser client.
     async fn page(&self) -> Page {
         let host = self.address();
         let own = format!("Host: {host}\r\nOrigin: http://{host}\r\n");
@@ -126,7 +126,7 @@ impl Page {
         tokio::time::timeout(LIMIT, found).await.expect("in time")
     }
 
-    /// Comes in, and looks into a room.
+    /// Attaches and opens a room.
     async fn enter(&mut self, room: &str) {
         self.ask(attach("page")).await;
         self.ask(open(room)).await;
@@ -151,7 +151,7 @@ fn new_mid() -> Mid {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_a_page_says_is_heard_over_quic_and_the_other_way_round() {
+async fn messages_flow_between_websocket_and_quic() {
     let made = make(1);
     let server = made.start("s1").await;
     let mut ann = made.attach("s1").await;
@@ -170,7 +170,7 @@ async fn what_a_page_says_is_heard_over_quic_and_the_other_way_round() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn other_sites_get_no_socket_and_no_page_under_their_name() {
+async fn foreign_origins_and_hosts_are_refused() {
     let made = make(1);
     let server = made.start("s1").await;
     let host = made.address();
@@ -189,7 +189,7 @@ async fn other_sites_get_no_socket_and_no_page_under_their_name() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_breaks_the_rules_of_the_socket_or_falls_silent_is_told_why_and_cut_off() {
+async fn websocket_violation_or_silence_closes_with_a_reason() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;
@@ -202,7 +202,7 @@ async fn whoever_breaks_the_rules_of_the_socket_or_falls_silent_is_told_why_and_
     let silent = async {
         let mut page = made.page().await;
         page.enter("lobby").await;
-        // Below the library, which would answer pings.
+        // Read below the library, which would answer pings.
         let mut rest = Vec::new();
         let read = page.socket.get_mut().read_to_end(&mut rest);
         tokio::time::timeout(LIMIT, read).await.expect("in time").unwrap();
@@ -221,7 +221,7 @@ async fn whoever_breaks_the_rules_of_the_socket_or_falls_silent_is_told_why_and_
     stop(server).await;
 }
 
-/// All texts of the lobby as a page reads them, a piece of the history at a time.
+/// Pages through the lobby's history and returns all texts.
 async fn history(page: &mut Page) -> BTreeSet<String> {
     let (mut texts, mut before) = (BTreeSet::new(), None);
     loop {
@@ -252,7 +252,7 @@ async fn a_slow_reader_costs_the_server_less_than_2_mib_and_misses_nothing() {
     for n in 0..200 {
         ann.say_as("lobby", &text(n), Mid::at(began, u128::from(n)), n).await;
         ann.answer_to(n).await.unwrap();
-        // One piece while 16 more are said: as on a line of 1 KB/s, and no clock is needed.
+        // Read one chunk per 16 messages sent, which simulates a 1 KB/s link without a clock.
         page.read().await;
     }
     let mut held = 0;
@@ -271,7 +271,7 @@ async fn a_slow_reader_costs_the_server_less_than_2_mib_and_misses_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_learns_who_takes_clients_and_only_those_invited_see_the_cluster() {
+async fn readiness_is_public_and_the_dashboard_needs_a_token() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;
@@ -297,7 +297,7 @@ async fn a_page_learns_who_takes_clients_and_only_those_invited_see_the_cluster(
     stop(server).await;
 }
 
-/// A connection in TLS to whoever shows a certificate for that name by that authority.
+/// Opens a TLS connection that expects a certificate for this name from this authority.
 async fn tls(
     made: &Made,
     authority: &str,
@@ -319,7 +319,7 @@ async fn tls(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_certificate_of_the_page_is_read_again_when_it_changes() {
+async fn web_certificate_is_reloaded_when_it_changes() {
     let made = make(1);
     let config = made.config("s1");
     let write = || {
@@ -351,7 +351,7 @@ async fn the_certificate_of_the_page_is_read_again_when_it_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_program_talks_over_tcp_with_a_server_that_shows_the_certificate_of_the_cluster() {
+async fn native_client_connects_over_tcp_with_the_cluster_certificate() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;

@@ -1,4 +1,4 @@
-//! What is shown of the servers while none of them answers.
+//! The server status shown while none responds.
 
 use chatty_core::chat::features::servers::{Seen, Servers};
 use chatty_core::session::Moving;

@@ -1,4 +1,4 @@
-//! What is typed about people, rooms and my account.
+//! Commands about users, rooms and the account.
 
 use chatty_core::chat::features::appoint::Appoint;
 use chatty_core::chat::features::census::{Kind as Account, Resident, Seen as Met};
@@ -34,13 +34,13 @@ fn begun() -> Face {
     face
 }
 
-/// What this program said last.
+/// The text of the last entry.
 fn answer(face: &Face) -> String {
     face.lines().pop().unwrap().0
 }
 
 #[test]
-fn a_new_password_is_typed_a_step_at_a_time_and_stands_nowhere() {
+fn password_change_is_stepwise_and_never_shown() {
     let mut face = begun();
     face.types("/password");
     for typed in ["old horse", "short", "new horse", "new horse"] {
@@ -56,7 +56,7 @@ fn a_new_password_is_typed_a_step_at_a_time_and_stands_nowhere() {
 }
 
 #[test]
-fn a_password_with_a_slip_in_it_and_one_that_was_left_halfway_change_nothing() {
+fn mistyped_or_abandoned_password_change_does_nothing() {
     let mut face = begun();
     for typed in ["old horse", "new horse", "new hrose", "old horse"] {
         face.types(&format!("/password {typed}"));
@@ -68,7 +68,7 @@ fn a_password_with_a_slip_in_it_and_one_that_was_left_halfway_change_nothing() {
 }
 
 #[test]
-fn whoever_registers_is_known_to_have_no_other_token_any_more() {
+fn registering_counts_as_token_renewal() {
     let mut face = begun();
     let mut renewals = |typed| {
         face.types(typed);
@@ -79,7 +79,7 @@ fn whoever_registers_is_known_to_have_no_other_token_any_more() {
 }
 
 #[test]
-fn a_device_is_taken_back_by_a_part_of_its_name() {
+fn device_is_revoked_by_partial_name() {
     let mut face = begun();
     let device = |id: u128, name: &str, whose| Device {
         id: DeviceId::new(id),
@@ -100,7 +100,7 @@ fn a_device_is_taken_back_by_a_part_of_its_name() {
 }
 
 #[test]
-fn the_owner_lets_somebody_come_again_and_frees_a_name() {
+fn owner_unsuspends_and_releases_name() {
     let mut face = begun();
     face.types("/unsuspend cook");
     let suspend = Suspend { account: COOK, term: Term::Over, reason: String::new() };
@@ -112,7 +112,7 @@ fn the_owner_lets_somebody_come_again_and_frees_a_name() {
 }
 
 #[test]
-fn the_owner_appoints_an_op_here_or_in_a_room_that_he_is_not_in() {
+fn owner_appoints_moderator_in_active_or_unjoined_room() {
     let mut face = begun();
     face.places = vec![place(6, "old", 0, 0)];
     face.types("/appoint cook");
@@ -129,7 +129,7 @@ fn place(room: u128, name: &str, members: u32, ops: u32) -> Place {
 }
 
 #[test]
-fn the_owner_is_told_all_rooms_and_first_those_that_nobody_looks_after() {
+fn owner_room_list_starts_with_unmoderated_rooms() {
     let mut face = begun();
     face.places = vec![place(1, "tea", 3, 1), place(2, "old", 0, 0), place(3, "Hold", 1, 0)];
     face.types("/people rooms");
@@ -138,7 +138,7 @@ fn the_owner_is_told_all_rooms_and_first_those_that_nobody_looks_after() {
 }
 
 #[test]
-fn the_owner_deletes_a_room_that_is_not_in_his_list_and_nobody_else_does() {
+fn only_owner_deletes_unlisted_room() {
     let mut face = begun();
     face.confirms("/delete old");
     assert_eq!(answer(&face), "That conversation is not in your list. Open it first.");
@@ -148,7 +148,7 @@ fn the_owner_deletes_a_room_that_is_not_in_his_list_and_nobody_else_does() {
 }
 
 #[test]
-fn the_owner_lets_somebody_invite_people_and_hands_the_cluster_over() {
+fn owner_appoints_inviter_and_transfers_cluster() {
     let mut face = begun();
     for (typed, rank, told) in [
         ("inviter", Rank::Op, "cook can now invite people with /link cluster."),
@@ -163,7 +163,7 @@ fn the_owner_lets_somebody_invite_people_and_hands_the_cluster_over() {
 }
 
 #[test]
-fn a_link_leads_into_the_room_in_front_or_into_the_cluster_alone() {
+fn link_invites_to_active_room_or_cluster_only() {
     let mut face = begun();
     face.types("/link 2");
     face.types("/link cluster 3");
@@ -173,14 +173,14 @@ fn a_link_leads_into_the_room_in_front_or_into_the_cluster_alone() {
 }
 
 #[test]
-fn one_is_told_who_somebody_is() {
+fn whois_shows_user() {
     let mut face = begun();
     face.types("/whois cook");
     assert_eq!(answer(&face), format!("cook, away\naccount {COOK}"));
 }
 
 #[test]
-fn what_is_done_to_another_room_is_told_where_it_was_typed() {
+fn response_about_other_room_appears_where_typed() {
     let mut face = begun();
     face.types("/mute galley");
     let muted = "Muted galley on all your devices. Only mentions of your name notify you.";
@@ -190,7 +190,7 @@ fn what_is_done_to_another_room_is_told_where_it_was_typed() {
 }
 
 #[test]
-fn whoever_mutes_a_room_is_told_which_others_are_muted() {
+fn mute_lists_other_muted_rooms() {
     let mut face = begun();
     let settings = vec![Setting::Muted(RoomId::public("galley"))];
     face.item(Item::Fact(Settings { settings }.fact()));
@@ -202,7 +202,7 @@ fn whoever_mutes_a_room_is_told_which_others_are_muted() {
 }
 
 #[test]
-fn people_who_are_ignored_are_listed_by_the_names_they_have_now() {
+fn ignored_users_are_listed_by_current_name() {
     let mut face = begun();
     face.types("/ignore");
     assert_eq!(answer(&face), "You haven't blocked anyone. Use /ignore NICK to block someone.");
@@ -215,7 +215,7 @@ fn people_who_are_ignored_are_listed_by_the_names_they_have_now() {
 }
 
 #[test]
-fn what_somebody_says_who_is_ignored_is_not_pinned_unseen_and_can_be_taken_down() {
+fn ignored_users_message_is_not_pinned_but_can_be_unpinned() {
     let mut face = begun();
     let settings = vec![Setting::Ignored(COOK)];
     face.item(Item::Fact(Settings { settings }.fact()));
@@ -229,7 +229,7 @@ fn what_somebody_says_who_is_ignored_is_not_pinned_unseen_and_can_be_taken_down(
 }
 
 #[test]
-fn one_goes_through_the_list_by_numbers_and_names() {
+fn win_switches_by_number_and_name() {
     let mut face = begun();
     let mut front = |typed: &str| {
         face.types(typed);
@@ -242,7 +242,7 @@ fn one_goes_through_the_list_by_numbers_and_names() {
 }
 
 #[test]
-fn a_clean_screen_has_what_people_said() {
+fn clear_keeps_messages() {
     let mut face = begun();
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.types("/joni");
@@ -252,7 +252,7 @@ fn a_clean_screen_has_what_people_said() {
 }
 
 #[test]
-fn somebody_is_let_into_the_room_that_was_named() {
+fn invite_admits_to_named_room() {
     let mut face = begun();
     face.types("/invite cook #galley");
     face.types("/invite cook #hold");
@@ -262,7 +262,7 @@ fn somebody_is_let_into_the_room_that_was_named() {
 }
 
 #[test]
-fn whoever_opens_a_room_is_told_that_its_old_lines_are_open_too() {
+fn making_room_public_warns_about_history() {
     let mut face = begun();
     face.confirms("/room open");
     assert!(
@@ -275,7 +275,7 @@ fn whoever_opens_a_room_is_told_that_its_old_lines_are_open_too() {
 }
 
 #[test]
-fn whoever_logs_in_as_somebody_else_sees_nothing_of_who_he_was() {
+fn login_to_other_account_clears_previous_state() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.mine = Mine { conversations: vec![told("galley", 0, 0)], ..Mine::default() };
     face.me = COOK;
@@ -284,7 +284,7 @@ fn whoever_logs_in_as_somebody_else_sees_nothing_of_who_he_was() {
 }
 
 #[test]
-fn what_is_typed_during_a_login_is_said_by_no_other_account() {
+fn input_during_login_is_not_sent_by_other_account() {
     let unsaid = "What you typed while logging in was not sent: hello";
     for (me, said, line) in
         [(ME, 1, ("hello", DeliveryState::Sending)), (COOK, 0, (unsaid, DeliveryState::Replicated))]
@@ -292,7 +292,7 @@ fn what_is_typed_during_a_login_is_said_by_no_other_account() {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
         face.me = me;
         for typed in ["/login cook correct horse", "hello"] {
-            // No answer is taken in between.
+            // No response is processed in between.
             face.view.handle(face.now(), Input::Action(Action::SetDraft(typed.into())));
             face.view.handle(face.now(), Input::Action(Action::Submit));
         }
@@ -302,7 +302,7 @@ fn what_is_typed_during_a_login_is_said_by_no_other_account() {
 }
 
 #[test]
-fn what_is_typed_during_a_login_is_not_said_elsewhere_by_whoever_leaves_the_room() {
+fn input_during_login_is_not_sent_elsewhere_after_leaving() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     let typed = ["/login cook correct horse", "hello"];
@@ -319,7 +319,7 @@ fn what_is_typed_during_a_login_is_not_said_elsewhere_by_whoever_leaves_the_room
 }
 
 #[test]
-fn what_is_settled_on_a_page_of_its_own_is_told_there_and_in_no_conversation() {
+fn account_action_result_appears_in_no_conversation() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.act(Action::SetDraft("half a sentence".into()));
     let before = face.lines();
@@ -329,7 +329,7 @@ fn what_is_settled_on_a_page_of_its_own_is_told_there_and_in_no_conversation() {
 }
 
 #[test]
-fn what_failed_on_one_page_is_not_told_on_the_next() {
+fn account_failure_is_cleared_by_next_action() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.types("soup?");
     face.act(Action::Account(AccountAction::LogIn("ann".into(), Secret::new("correct horse"))));
@@ -339,7 +339,7 @@ fn what_failed_on_one_page_is_not_told_on_the_next() {
 }
 
 #[test]
-fn a_list_of_people_comes_in_pieces_and_takes_the_place_of_the_one_before() {
+fn user_list_arrives_in_chunks_and_replaces_previous() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     let resident = |account: &AccountId| Resident {
         account: *account,
@@ -359,7 +359,7 @@ fn a_list_of_people_comes_in_pieces_and_takes_the_place_of_the_one_before() {
 }
 
 #[test]
-fn whoever_comes_under_a_name_that_is_taken_is_told_so_once_there_is_a_conversation() {
+fn early_note_is_shown_once_a_conversation_opens() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.view.front = None;
     face.view.tell_front(EntryKind::Info, "You are now known as ann~1.".into());
@@ -368,7 +368,7 @@ fn whoever_comes_under_a_name_that_is_taken_is_told_so_once_there_is_a_conversat
 }
 
 #[test]
-fn whoever_asks_for_a_name_is_told_the_one_he_has() {
+fn nick_command_reports_resulting_name() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/nick ann");
     face.types("/nick cook");
@@ -378,7 +378,7 @@ fn whoever_asks_for_a_name_is_told_the_one_he_has() {
 }
 
 #[test]
-fn whoever_wants_to_put_somebody_out_who_is_nobody_is_told_so() {
+fn kicking_unknown_user_shows_error() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/kick cid");
     assert_eq!(face.lines().pop().map(|(text, _)| text), Some("no".to_owned()));

@@ -1,4 +1,4 @@
-//! Where one goes, and what is new there.
+//! Switching between conversations, and their unread state.
 
 use chatty_core::chat::features::names::DELETED_WHY;
 use chatty_core::chat::features::people::Watch;
@@ -8,7 +8,7 @@ use super::*;
 use crate::conversation::Standing;
 
 #[test]
-fn after_a_fail_over_the_people_of_each_room_are_asked_for_when_one_goes_there() {
+fn member_lists_are_resubscribed_on_visit_after_failover() {
     let mut face = Face::new(Age::Now, vec![told("deck", 1, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("galley")));
     face.act(Action::Open(room("deck")));
@@ -18,12 +18,12 @@ fn after_a_fail_over_the_people_of_each_room_are_asked_for_when_one_goes_there()
     }
     let watched = face.asked::<Watch>().into_iter().map(|watch| watch.room);
     let watched: Vec<RoomId> = watched.collect();
-    // Once where each was opened, and once by the next server.
+    // Once when each was opened, and once on the next server.
     assert_eq!(watched, ["deck", "galley", "deck", "galley"].map(RoomId::public));
 }
 
 #[test]
-fn whoever_is_seen_can_be_gone_to_before_anything_was_said_to_him() {
+fn visible_user_can_be_opened_before_any_direct_message() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::Open(ConversationId::Person(COOK)));
@@ -38,14 +38,14 @@ fn whoever_is_seen_can_be_gone_to_before_anything_was_said_to_him() {
 }
 
 #[test]
-fn one_goes_from_news_to_news_and_then_back_to_where_one_was() {
+fn next_unread_cycles_and_returns_to_start() {
     let news = vec![told("deck", 0, 0), told("galley", 1, 0), told("hold", 1, 1)];
     let mut face = Face::new(Age::Now, news, vec![]);
     face.act(Action::Open(room("deck")));
     let mut next = || {
         face.act(Action::NextUnread);
         let front = face.screen().active.unwrap();
-        // It was seen.
+        // Mark it as read.
         face.view.conversations.get_mut(&front.id).unwrap().news.clear();
         front.name
     };
@@ -53,7 +53,7 @@ fn one_goes_from_news_to_news_and_then_back_to_where_one_was() {
 }
 
 #[test]
-fn nobody_is_taken_back_before_the_next_server_has_told_what_is_new() {
+fn no_return_before_next_server_sends_unread_counts() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 1, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     let next = |face: &mut Face| {
@@ -73,7 +73,7 @@ fn nobody_is_taken_back_before_the_next_server_has_told_what_is_new() {
 }
 
 #[test]
-fn what_is_typed_while_somebody_is_looked_for_is_for_him_alone() {
+fn input_during_lookup_goes_only_to_that_user() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.act(Action::SetDraft("half a sentence".into()));
     face.held = Some(vec![]);
@@ -90,7 +90,7 @@ fn what_is_typed_while_somebody_is_looked_for_is_for_him_alone() {
 }
 
 #[test]
-fn what_is_for_somebody_who_is_looked_for_is_waited_for_and_known_as_unsaid_at_the_end() {
+fn text_awaiting_lookup_is_pending_and_counted_unsent_at_exit() {
     for is_found in [true, false] {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
         face.held = Some(vec![]);
@@ -108,7 +108,7 @@ fn what_is_for_somebody_who_is_looked_for_is_waited_for_and_known_as_unsaid_at_t
 }
 
 #[test]
-fn what_is_half_said_to_somebody_stays_there_wherever_lines_typed_ahead_lead() {
+fn draft_stays_with_its_conversation_during_type_ahead() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.names.push(("mate", MATE));
     face.types("/msg cook");
@@ -126,7 +126,7 @@ fn what_is_half_said_to_somebody_stays_there_wherever_lines_typed_ahead_lead() {
 }
 
 #[test]
-fn what_is_typed_on_the_way_stands_below_what_was_half_said_there() {
+fn type_ahead_is_appended_to_existing_draft() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face.act(Action::SetDraft("half a sentence".into()));
@@ -143,7 +143,7 @@ fn what_is_typed_on_the_way_stands_below_what_was_half_said_there() {
 }
 
 #[test]
-fn what_is_typed_for_nobody_stands_in_no_box_from_which_it_could_be_said() {
+fn input_for_unknown_user_goes_into_no_composer() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.held = Some(vec![]);
     face.types("/msg kook");
@@ -155,7 +155,7 @@ fn what_is_typed_for_nobody_stands_in_no_box_from_which_it_could_be_said() {
 }
 
 #[test]
-fn what_was_to_be_said_to_nobody_is_shown_to_its_writer_wherever_he_is() {
+fn unsent_text_for_unknown_user_is_shown_in_active_conversation() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face.types("/msg kook is there soup?");
@@ -169,7 +169,7 @@ fn what_was_to_be_said_to_nobody_is_shown_to_its_writer_wherever_he_is() {
 }
 
 #[test]
-fn whoever_went_elsewhere_is_not_taken_away_from_there() {
+fn lookup_does_not_switch_after_user_moved_on() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.held = Some(vec![]);
     face.types("/msg cook is there soup?");
@@ -181,18 +181,18 @@ fn whoever_went_elsewhere_is_not_taken_away_from_there() {
 }
 
 #[test]
-fn whoever_leaves_a_room_is_elsewhere_at_once() {
+fn leaving_switches_conversation_immediately() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.act(Action::Open(room("hold")));
     let typed =
         [Action::SetDraft("/leave".into()), Action::Submit, Action::SetDraft("hello".into())];
-    // No answer is taken in between.
+    // No response is processed in between.
     typed.into_iter().for_each(|act| face.view.handle(face.now(), Input::Action(act)));
     face.work();
     assert_eq!((face.list().len(), face.view.draft()), (1, "hello"));
 }
 
-/// Somebody leaves the hold, and does this before any answer comes.
+/// Leaves the room `hold`, and performs these actions before any response.
 fn leaves_the_hold(then: impl IntoIterator<Item = Action>) -> Face {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.act(Action::Open(room("hold")));
@@ -204,7 +204,7 @@ fn leaves_the_hold(then: impl IntoIterator<Item = Action>) -> Face {
 }
 
 #[test]
-fn whoever_joins_a_room_again_before_it_is_left_stays_there() {
+fn rejoining_before_leave_completes_stays_in_room() {
     let join =
         [Action::SetDraft("/join hold".into()), Action::Submit, Action::SetDraft("hello".into())];
     let mut face = leaves_the_hold(join);
@@ -214,7 +214,7 @@ fn whoever_joins_a_room_again_before_it_is_left_stays_there() {
 }
 
 #[test]
-fn what_is_written_in_a_room_while_it_is_left_is_said_in_no_other_one() {
+fn draft_in_room_being_left_is_not_sent_elsewhere() {
     let write = [Action::Open(room("hold")), Action::SetDraft("hello".into())];
     let mut face = leaves_the_hold(write);
     face.act(Action::Submit);
@@ -224,7 +224,7 @@ fn what_is_written_in_a_room_while_it_is_left_is_said_in_no_other_one() {
 }
 
 #[test]
-fn what_is_written_in_a_room_that_was_left_elsewhere_before_is_not_lost_either() {
+fn draft_in_room_already_left_elsewhere_is_kept() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.outside = "hold";
     for act in
@@ -237,7 +237,7 @@ fn what_is_written_in_a_room_that_was_left_elsewhere_before_is_not_lost_either()
 }
 
 #[test]
-fn a_room_in_which_one_is_not_any_more_can_be_left() {
+fn already_left_room_can_be_removed() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
     face.outside = "hold";
     face.act(Action::Leave(room("hold")));
@@ -245,7 +245,7 @@ fn a_room_in_which_one_is_not_any_more_can_be_left() {
 }
 
 #[test]
-fn a_room_that_one_was_put_out_of_is_gone_once_one_goes_elsewhere_unless_a_text_is_in_its_box() {
+fn closed_room_is_unlisted_on_switch_unless_it_has_draft() {
     for (half, left) in [("", vec!["hold"]), ("half a sentence", vec!["deck", "hold"])] {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("hold", 0, 0)], vec![]);
         face.act(Action::Open(room("deck")));
@@ -261,7 +261,7 @@ fn a_room_that_one_was_put_out_of_is_gone_once_one_goes_elsewhere_unless_a_text_
 }
 
 #[test]
-fn whoever_leaves_his_last_room_is_where_everybody_begins() {
+fn leaving_last_room_opens_landing_room() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/leave");
     assert_eq!(face.screen().active.map(|front| front.id), Some(room("lobby")));
@@ -271,7 +271,7 @@ fn whoever_leaves_his_last_room_is_where_everybody_begins() {
 }
 
 #[test]
-fn a_key_that_leads_to_no_news_leaves_the_search_for_somebody_alone() {
+fn next_unread_without_target_keeps_lookup() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.held = Some(vec![]);
     face.types("/msg cook");
@@ -281,7 +281,7 @@ fn a_key_that_leads_to_no_news_leaves_the_search_for_somebody_alone() {
 }
 
 #[test]
-fn a_muted_room_calls_by_my_name_alone_and_a_muted_person_not_at_all() {
+fn muted_room_counts_only_mentions_and_muted_user_nothing() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 2, 2) };
     let mut face = Face::new(Age::Now, vec![told("deck", 3, 1), cook], vec![]);
@@ -293,13 +293,13 @@ fn a_muted_room_calls_by_my_name_alone_and_a_muted_person_not_at_all() {
 }
 
 #[test]
-fn a_new_room_of_a_deleted_ones_name_shows_nothing_that_was_said_there() {
+fn recreated_room_shows_no_old_messages() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     let why = ClosedWhy::Kicked { by: "cook".into(), reason: DELETED_WHY.into() };
     let closed = RoomClosed { room: RoomId::public("deck"), name: "deck".into(), why };
     face.item(Item::RoomClosed(closed));
-    // Servers find the new one under the name, and it has another id.
+    // Servers resolve the name to the new room, which has another ID.
     face.renamed = Some(("deck", "deck-2"));
     face.types("/join deck");
     let told = "cook deleted the room. /join deck creates a new one.";
@@ -308,7 +308,7 @@ fn a_new_room_of_a_deleted_ones_name_shows_nothing_that_was_said_there() {
 }
 
 #[test]
-fn a_room_that_is_joined_while_no_server_answers_is_joined_as_soon_as_one_does() {
+fn offline_join_completes_on_reconnect() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.view.handle(face.now(), Input::Net(Net::Disconnected(face.conn, "gone".into())));
     face.types("/join tea");
@@ -317,7 +317,7 @@ fn a_room_that_is_joined_while_no_server_answers_is_joined_as_soon_as_one_does()
 }
 
 #[test]
-fn a_room_that_was_left_on_another_device_before_this_start_can_be_joined_where_it_is_in_front() {
+fn restored_active_room_left_elsewhere_can_be_rejoined() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("galley")));
     face.pass(2000);
@@ -333,12 +333,12 @@ fn a_room_that_was_left_on_another_device_before_this_start_can_be_joined_where_
 }
 
 #[test]
-fn whoever_goes_through_a_hundred_rooms_at_once_has_few_of_them_open() {
+fn visiting_a_hundred_rooms_keeps_few_open() {
     let names: Vec<String> = (0..100).map(|nth| format!("room{nth}")).collect();
     let mine = names.iter().map(|name| told(name, 0, 0)).collect();
     let mut face = Face::new(Age::Now, mine, vec![]);
     for name in &names {
-        // No answer is taken in between.
+        // No response is processed in between.
         face.view.handle(face.now(), Input::Action(Action::Open(room(name))));
     }
     face.work();

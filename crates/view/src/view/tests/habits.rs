@@ -1,17 +1,17 @@
-//! What people type by habit who come from elsewhere.
+//! Commands that users of other chat programs type out of habit.
 
 use chatty_core::chat::features::away::Away;
 use chatty_core::chat::features::people::{People, Person, State as Where};
 
 use super::*;
 
-/// What was said, and where.
+/// The messages sent, with their targets.
 fn said(face: &Face) -> Vec<(Target, String)> {
     face.said.iter().map(|send| (send.to.clone(), send.text.clone())).collect()
 }
 
 #[test]
-fn what_is_for_another_room_is_said_there_or_nowhere() {
+fn message_for_other_room_is_sent_there_or_nowhere() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face.types("/msg #tea psst");
@@ -22,7 +22,7 @@ fn what_is_for_another_room_is_said_there_or_nowhere() {
 }
 
 #[test]
-fn a_notice_for_somebody_who_is_here_reaches_nobody_else() {
+fn notice_to_present_user_reaches_only_them() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/notice cook is a word");
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
@@ -32,7 +32,7 @@ fn a_notice_for_somebody_who_is_here_reaches_nobody_else() {
 }
 
 #[test]
-fn a_notice_for_another_room_is_said_there() {
+fn notice_to_other_room_is_sent_there() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face.types("/notice #1 is done");
@@ -42,7 +42,7 @@ fn a_notice_for_another_room_is_said_there() {
 }
 
 #[test]
-fn q_alone_closes_a_conversation_with_somebody_and_leaves_no_room() {
+fn bare_q_closes_direct_conversation_but_no_room() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/q cook");
     assert_eq!(face.screen().active.unwrap().id, ConversationId::Person(COOK));
@@ -54,7 +54,7 @@ fn q_alone_closes_a_conversation_with_somebody_and_leaves_no_room() {
 }
 
 #[test]
-fn whoever_is_away_is_back_by_the_same_word() {
+fn away_command_toggles() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     ["/away", "/away", "/away lunch"].into_iter().for_each(|line| face.types(line));
     let told = face.asked::<Away>().into_iter().map(|away| away.why);
@@ -63,7 +63,7 @@ fn whoever_is_away_is_back_by_the_same_word() {
 }
 
 #[test]
-fn whoever_is_back_on_another_device_is_not_away_again_at_the_next_server() {
+fn return_on_other_device_is_not_undone_after_failover() {
     let away = Where::Away { since_ms: MS, why: "lunch".into() };
     for (states, said) in [(vec![Where::Here], 2), (vec![away, Where::Here], 1)] {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);

@@ -1,18 +1,18 @@
-//! What is in the list, as the servers tell it, and where one begins.
+//! The conversation list as the servers report it, and the initial conversation.
 
 use chatty_core::chat::features::settings::Settings;
 
 use super::*;
 
 #[test]
-fn whoever_is_in_no_room_lands_in_the_lobby() {
+fn user_without_rooms_lands_in_lobby() {
     let face = Face::new(Age::Now, vec![], vec![]);
     let front = face.screen().active.unwrap();
     assert_eq!((front.id, front.topic.as_str()), (room("lobby"), "soup"));
 }
 
 #[test]
-fn a_new_device_knows_what_is_new_before_it_opens_any_room() {
+fn new_device_has_unread_counts_before_opening_rooms() {
     let face = Face::new(Age::Now, vec![told("deck", 3, 0), told("galley", 7, 2)], vec![]);
     assert_eq!(face.list(), [("deck".into(), 3, 0), ("galley".into(), 0, 0)]);
     assert_eq!(
@@ -23,7 +23,7 @@ fn a_new_device_knows_what_is_new_before_it_opens_any_room() {
 }
 
 #[test]
-fn a_room_by_invitation_is_marked_and_its_box_keeps_what_may_not_be_said_there() {
+fn private_room_is_marked_and_forbidden_draft_is_kept() {
     let mut den = told("den", 0, 0);
     let silence = "only the founder and ops write in den".to_owned();
     let (name, door, rank) = ("den".to_owned(), Door::Invited, Rank::Member);
@@ -43,7 +43,7 @@ fn a_room_by_invitation_is_marked_and_its_box_keeps_what_may_not_be_said_there()
 }
 
 #[test]
-fn only_what_i_may_do_in_a_room_is_offered() {
+fn only_permitted_commands_are_offered() {
     let mut mine = told("mine", 0, 0);
     let (name, door, silence) = ("mine".to_owned(), Door::Open, String::new());
     mine.with = With::Room { name, door, rank: Rank::Founder, silence };
@@ -57,7 +57,7 @@ fn only_what_i_may_do_in_a_room_is_offered() {
 }
 
 #[test]
-fn somebody_calls_once_and_only_where_nobody_looks() {
+fn notification_fires_once_and_only_when_not_visible() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(ConversationId::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
     face.hears(ConversationId::Person(COOK), COOK, "dinner", Mid::at(MS, 1));
@@ -68,7 +68,7 @@ fn somebody_calls_once_and_only_where_nobody_looks() {
 }
 
 #[test]
-fn what_is_only_counted_anew_calls_nobody() {
+fn recount_does_not_notify() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     let conversations = vec![told("galley", 2, 1)];
@@ -79,7 +79,7 @@ fn what_is_only_counted_anew_calls_nobody() {
 }
 
 #[test]
-fn a_highlighted_word_calls_and_somebodys_name_within_a_sentence_does_not() {
+fn highlight_word_notifies_and_name_not_marked_by_server_does_not() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.types("/join galley");
     face.types("/join deck");
@@ -92,7 +92,7 @@ fn a_highlighted_word_calls_and_somebodys_name_within_a_sentence_does_not() {
 }
 
 #[test]
-fn what_is_gone_leaves_the_list_and_where_somebody_is_nothing_is_new() {
+fn gone_conversations_are_unlisted_and_active_one_has_no_unread() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
     let mine = vec![told("deck", 3, 0), told("galley", 1, 0), told("hold", 0, 0), cook];
@@ -104,7 +104,7 @@ fn what_is_gone_leaves_the_list_and_where_somebody_is_nothing_is_new() {
 }
 
 #[test]
-fn whoever_was_put_out_can_write_again_once_another_device_has_joined() {
+fn kicked_user_can_post_after_other_device_rejoins() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let deck = RoomId::public("deck");
     let why = ClosedWhy::Kicked { by: "mate".into(), reason: String::new() };
@@ -116,7 +116,7 @@ fn whoever_was_put_out_can_write_again_once_another_device_has_joined() {
 }
 
 #[test]
-fn whoever_was_taken_off_the_list_is_back_once_he_writes_and_not_at_the_next_server_or_start() {
+fn closed_direct_conversation_reopens_only_on_new_message() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let room = RoomId::direct(ME, COOK);
     let cook = |unread| Told { room, with: with.clone(), ..told("cook", unread, 0) };
@@ -132,7 +132,7 @@ fn whoever_was_taken_off_the_list_is_back_once_he_writes_and_not_at_the_next_ser
 }
 
 #[test]
-fn what_only_the_server_before_told_of_is_gone() {
+fn conversation_known_only_to_previous_server_is_removed() {
     let mut face = Face::new(Age::Now, vec![told("deck", 3, 0), told("galley", 1, 0)], vec![]);
     face.mine.conversations.pop();
     face.fails_over();
@@ -140,7 +140,7 @@ fn what_only_the_server_before_told_of_is_gone() {
 }
 
 #[test]
-fn what_is_known_to_be_new_stays_until_a_server_with_a_slow_disk_tells_more() {
+fn unread_counts_stay_until_slow_server_updates_them() {
     let mut face = Face::new(Age::Now, vec![told("deck", 3, 0), told("galley", 1, 0)], vec![]);
     face.mine.conversations.pop();
     face.mine.later = vec![RoomId::public("galley")];
@@ -151,7 +151,7 @@ fn what_is_known_to_be_new_stays_until_a_server_with_a_slow_disk_tells_more() {
 }
 
 #[test]
-fn a_slow_server_is_asked_again_what_there_is() {
+fn follow_is_retried_with_slow_server() {
     let mut face = Face::new(Age::Now, vec![told("deck", 3, 0), told("galley", 1, 0)], vec![]);
     face.mine.conversations.pop();
     face.held = Some(vec![]);
@@ -162,7 +162,7 @@ fn a_slow_server_is_asked_again_what_there_is() {
 }
 
 #[test]
-fn of_an_older_server_this_session_counts_itself() {
+fn session_counts_unread_itself_with_older_server() {
     let mut face = Face::new(Age::FirstRelease, vec![], vec![]);
     assert_eq!(face.list(), [("lobby".into(), 0, 0)]);
     face.types("/join deck");
@@ -171,7 +171,7 @@ fn of_an_older_server_this_session_counts_itself() {
 }
 
 #[test]
-fn whoever_makes_a_room_by_going_there_is_told_so_in_one_line() {
+fn join_that_creates_room_says_so() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/join dekc");
     let text = "Created the room dekc. Use /delete dekc to undo this.";
@@ -179,7 +179,7 @@ fn whoever_makes_a_room_by_going_there_is_told_so_in_one_line() {
 }
 
 #[test]
-fn an_old_name_of_a_room_leads_to_the_conversation_that_is_there() {
+fn old_room_name_leads_to_existing_conversation() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("galley")));
     face.renamed = Some(("bridge", "deck"));
@@ -189,7 +189,7 @@ fn an_old_name_of_a_room_leads_to_the_conversation_that_is_there() {
 }
 
 #[test]
-fn a_room_that_gets_another_name_is_the_same_conversation() {
+fn renamed_room_is_same_conversation() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let mut renamed = told("deck", 0, 0);
     renamed.with = open_room("bridge");
@@ -200,7 +200,7 @@ fn a_room_that_gets_another_name_is_the_same_conversation() {
 }
 
 #[test]
-fn a_conversation_has_the_name_that_somebody_goes_by_whatever_older_one_comes_late() {
+fn late_nick_change_does_not_override_current_name() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
     let mut face = Face::new(Age::Now, vec![cook], vec![]);

@@ -1,4 +1,4 @@
-//! Reading: which lines are here, which of them are new, and what the servers are told of it.
+//! Reading: loaded entries, unread messages, and the read markers sent to the servers.
 
 use chatty_core::chat::features::mine::ReadUpto;
 use chatty_core::chat::features::settings::Settings;
@@ -6,7 +6,7 @@ use chatty_core::chat::features::settings::Settings;
 use super::*;
 use crate::model::HistoryState;
 
-/// Whether something is new above what is seen, and the lines with which that begins.
+/// Whether there are unread entries above the viewport, and the entries marked as first unread.
 fn new(face: &Face) -> (bool, Vec<String>) {
     let front = face.screen().active.unwrap();
     let first = front.entries.iter().filter(|line| line.is_first_unread);
@@ -14,7 +14,7 @@ fn new(face: &Face) -> (bool, Vec<String>) {
 }
 
 #[test]
-fn what_is_new_above_the_lines_that_are_here_is_told_and_fetched() {
+fn unread_above_loaded_entries_is_reported_and_fetched() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let with = With::Person { account: COOK, nick: "cook".into() };
     let (room, first_unread) = (RoomId::direct(ME, COOK), Some(from_cook(2).key()));
@@ -28,7 +28,7 @@ fn what_is_new_above_the_lines_that_are_here_is_told_and_fetched() {
     assert_eq!(new(&face), (false, vec!["2".to_owned()]));
 }
 
-/// A room or a person with more new lines than are counted: all but the first line of it.
+/// A conversation whose unread count is saturated, with only its first entry read.
 fn long(name: &str, room: RoomId, with: With) -> Item {
     let last = Key { hlc: Hlc::at_ms(MS + 99), origin: Origin::new(9), seq: 99 };
     let seen = [(last.event().log, 1)].into_iter().collect();
@@ -37,13 +37,13 @@ fn long(name: &str, room: RoomId, with: With) -> Item {
     Item::Fact(Mine { conversations, read_upto, ..Mine::default() }.fact())
 }
 
-/// The same line, said by somebody else.
+/// The same entry with another author.
 fn by(account: AccountId, line: Sent) -> Sent {
     let event = Event { actor: account, ..(*line.event).clone() };
     Sent { event: Arc::new(event), ..line }
 }
 
-/// Where what is new begins after a long talk with the cook of which these pages are left.
+/// Where the unread messages start in a long conversation with the cook that has these pages.
 fn new_in(pages: Vec<Vec<Sent>>) -> (bool, Vec<String>) {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let with = With::Person { account: COOK, nick: "cook".into() };
@@ -56,7 +56,7 @@ fn new_in(pages: Vec<Vec<Sent>>) -> (bool, Vec<String>) {
 }
 
 #[test]
-fn after_a_long_talk_what_is_new_begins_below_the_last_line_that_was_read() {
+fn saturated_unread_starts_after_last_read_entry() {
     let (read, last) = (from_cook(1), || vec![from_cook(4), from_cook(5)]);
     let begins = |nth: &str| (false, vec![nth.to_owned()]);
     let all = vec![vec![read.clone(), from_cook(2)], vec![from_cook(3)], last()];
@@ -68,7 +68,7 @@ fn after_a_long_talk_what_is_new_begins_below_the_last_line_that_was_read() {
 }
 
 #[test]
-fn after_a_long_talk_what_is_new_begins_with_somebody_who_is_not_ignored() {
+fn saturated_unread_skips_ignored_users() {
     let mut face = Face::new(Age::Now, vec![told("galley", 0, 0)], vec![]);
     let settings = vec![Setting::Ignored(MATE)];
     face.item(Item::Fact(Settings { settings }.fact()));
@@ -80,7 +80,7 @@ fn after_a_long_talk_what_is_new_begins_with_somebody_who_is_not_ignored() {
 }
 
 #[test]
-fn whoever_looks_again_sees_where_that_begins_which_came_meanwhile() {
+fn becoming_visible_shows_divider_for_new_messages() {
     let mut face = Face::new(Age::FirstRelease, vec![], vec![]);
     face.hears(room("lobby"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
@@ -91,13 +91,13 @@ fn whoever_looks_again_sees_where_that_begins_which_came_meanwhile() {
     assert_eq!(new(&face), (false, vec!["and bread".to_owned()]));
 }
 
-/// The numbers of the lines up to which the servers were told that all is seen.
+/// The sequence numbers of the read markers sent.
 fn marked(face: &Face) -> Vec<u64> {
     face.marked.iter().map(|(_, key)| key.seq).collect()
 }
 
 #[test]
-fn a_line_is_read_when_it_was_on_a_screen_that_somebody_saw() {
+fn entry_is_read_only_on_visible_screen() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
@@ -115,7 +115,7 @@ fn a_line_is_read_when_it_was_on_a_screen_that_somebody_saw() {
 }
 
 #[test]
-fn what_stands_above_a_word_of_this_program_is_seen_with_it() {
+fn entries_above_local_note_are_read_with_it() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.view.handle(face.now(), Input::Visibility(Visibility::Hidden));
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
@@ -127,7 +127,7 @@ fn what_stands_above_a_word_of_this_program_is_seen_with_it() {
 }
 
 #[test]
-fn what_comes_above_the_lowest_line_is_seen_though_no_face_tells_that_again() {
+fn entry_inserted_above_lowest_visible_is_read_automatically() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("ok");
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
@@ -136,7 +136,7 @@ fn what_comes_above_the_lowest_line_is_seen_though_no_face_tells_that_again() {
     assert_eq!(marked(&face), [1]);
 }
 
-/// Something that the cook said in a room before all else.
+/// A message from the cook that precedes all others in a room.
 fn said_in(name: &str, origin: u128, seq: u64, text: &str) -> Sent {
     let body: Body = Msg { nick: "cook".into(), text: text.into() }.into();
     let event = Event {
@@ -152,13 +152,13 @@ fn said_in(name: &str, origin: u128, seq: u64, text: &str) -> Sent {
     Sent { origin: Origin::new(origin), event: Arc::new(event) }
 }
 
-/// The same, and it comes only now.
+/// Such a message, arriving late.
 fn late() -> Item {
     Item::Event(Shown { line: said_in("deck", 8, 7, "late"), late: true })
 }
 
 #[test]
-fn a_line_that_comes_late_is_read_when_somebody_sees_it_and_no_sooner() {
+fn late_message_is_read_only_once_seen() {
     let mut face = Face::new(Age::Now, vec![told("deck", 1, 0), told("galley", 0, 0)], vec![]);
     let sees_all = |face: &mut Face| {
         face.act(Action::MarkRead(face.screen().active.unwrap().entries.last().unwrap().id));
@@ -177,7 +177,7 @@ fn a_line_that_comes_late_is_read_when_somebody_sees_it_and_no_sooner() {
 }
 
 #[test]
-fn a_line_that_comes_late_where_somebody_looks_is_seen_at_once() {
+fn late_message_in_view_is_read_immediately() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
@@ -188,7 +188,7 @@ fn a_line_that_comes_late_where_somebody_looks_is_seen_at_once() {
 }
 
 #[test]
-fn older_direct_messages_of_another_server_are_read_by_whoever_scrolls_up_to_them() {
+fn older_direct_messages_from_other_server_are_read_on_scroll() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let older = Sent { origin: Origin::new(8), ..from_cook(1) };
     face.pages = vec![vec![older], vec![from_cook(2)]];
@@ -201,7 +201,7 @@ fn older_direct_messages_of_another_server_are_read_by_whoever_scrolls_up_to_the
 }
 
 #[test]
-fn what_was_read_just_before_a_long_outage_is_marked_again_after_it() {
+fn markers_before_long_outage_are_resent() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 1));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
@@ -213,7 +213,7 @@ fn what_was_read_just_before_a_long_outage_is_marked_again_after_it() {
 }
 
 #[test]
-fn whoever_is_ignored_neither_calls_nor_stays_unread() {
+fn ignored_user_causes_no_notification_or_unread() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 1, 1) };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
@@ -230,7 +230,7 @@ fn whoever_is_ignored_neither_calls_nor_stays_unread() {
 }
 
 #[test]
-fn what_called_before_this_start_calls_no_more_however_late_a_slow_disk_tells_it() {
+fn mentions_from_before_startup_never_notify() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let mut hears = |mentions| {
         face.is_told(told("galley", 9, mentions));
@@ -240,7 +240,7 @@ fn what_called_before_this_start_calls_no_more_however_late_a_slow_disk_tells_it
 }
 
 #[test]
-fn whoever_called_during_a_fail_over_is_heard_and_whoever_called_before_is_not_heard_again() {
+fn mention_during_failover_notifies_and_earlier_one_does_not_repeat() {
     let mine = vec![told("deck", 2, 2), told("galley", 1, 1)];
     let mut face = Face::new(Age::Now, mine, vec![]);
     let mut hears = |mentions, seq| {
@@ -254,7 +254,7 @@ fn whoever_called_during_a_fail_over_is_heard_and_whoever_called_before_is_not_h
 }
 
 #[test]
-fn what_is_said_while_a_conversation_opens_stands_below_what_was_said_before() {
+fn live_message_during_open_follows_history() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
     face.item(Item::Event(Shown { line: from_cook(2), late: false }));
@@ -263,7 +263,7 @@ fn what_is_said_while_a_conversation_opens_stands_below_what_was_said_before() {
 }
 
 #[test]
-fn older_lines_that_come_when_one_is_elsewhere_leave_no_gap() {
+fn older_page_for_inactive_conversation_leaves_no_gap() {
     let with = With::Person { account: COOK, nick: "cook".into() };
     let cook = Told { room: RoomId::direct(ME, COOK), with, ..told("cook", 0, 0) };
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), cook], vec![]);
@@ -280,7 +280,7 @@ fn older_lines_that_come_when_one_is_elsewhere_leave_no_gap() {
 }
 
 #[test]
-fn whoever_reads_far_above_goes_on_there_however_much_is_said_below() {
+fn scroll_position_survives_many_new_messages() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
     let soup = face.screen().active.unwrap().entries[0].id;
@@ -293,7 +293,7 @@ fn whoever_reads_far_above_goes_on_there_however_much_is_said_below() {
 }
 
 #[test]
-fn whoever_comes_back_after_much_was_said_sees_the_end_of_it() {
+fn returning_after_many_messages_shows_newest() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.hears(room("deck"), COOK, "soup", Mid::at(MS, 0));
     face.act(Action::MarkRead(face.screen().active.unwrap().entries[0].id));
@@ -306,7 +306,7 @@ fn whoever_comes_back_after_much_was_said_sees_the_end_of_it() {
 }
 
 #[test]
-fn a_line_of_mine_that_a_server_took_long_ago_leaves_no_gap_below_it() {
+fn own_message_accepted_long_ago_leaves_no_gap() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.pages = vec![vec![], vec![from_cook(10)]];
     face.types("/msg cook");
@@ -324,7 +324,7 @@ fn a_line_of_mine_that_a_server_took_long_ago_leaves_no_gap_below_it() {
 }
 
 #[test]
-fn above_a_few_long_lines_there_may_be_others() {
+fn short_page_of_long_messages_may_have_older_ones() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     for (length, above) in [(16, HistoryState::Complete), (16_000, HistoryState::Unloaded)] {
         let line = |seq| said_in(&format!("room{length}"), 9, seq, &"x".repeat(length));
@@ -335,7 +335,7 @@ fn above_a_few_long_lines_there_may_be_others() {
 }
 
 #[test]
-fn older_lines_that_do_not_come_are_asked_for_again_unless_one_may_not_read_them() {
+fn failed_page_is_retried_unless_forbidden() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.pages = vec![vec![], vec![from_cook(2)]];
     face.types("/msg cook");
@@ -351,7 +351,7 @@ fn older_lines_that_do_not_come_are_asked_for_again_unless_one_may_not_read_them
 }
 
 #[test]
-fn a_slow_server_is_asked_again_for_the_lines_in_front() {
+fn active_conversation_is_retried_with_slow_server() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
     face.pass(10_000);

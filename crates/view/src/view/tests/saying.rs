@@ -1,4 +1,4 @@
-//! What I say, and what is half said.
+//! Outgoing messages and drafts.
 
 use chatty_core::chat::features::names::DELETED_WHY;
 use chatty_core::chat::features::removed::{Rejoin, Removed};
@@ -8,7 +8,7 @@ use chatty_core::session::{IDS_SINCE, Moved, by_id};
 use super::*;
 
 #[test]
-fn my_line_reaches_the_person_i_wrote_to_whoever_has_his_name_by_then() {
+fn message_reaches_account_despite_nick_change() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.types("/msg cook");
     face.names = vec![("cook", MATE), ("chef", COOK)];
@@ -18,7 +18,7 @@ fn my_line_reaches_the_person_i_wrote_to_whoever_has_his_name_by_then() {
 }
 
 #[test]
-fn whoever_is_put_out_while_he_types_keeps_the_text_and_says_it_nowhere() {
+fn draft_is_kept_and_unsent_after_kick() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("deck")));
     face.act(Action::SetDraft("half a sentence".into()));
@@ -37,7 +37,7 @@ fn whoever_is_put_out_while_he_types_keeps_the_text_and_says_it_nowhere() {
 }
 
 #[test]
-fn two_devices_that_say_the_same_are_two_lines_and_each_is_there_once() {
+fn same_text_from_two_devices_gives_two_entries() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("ok");
     let mine = face.said[0].mid;
@@ -49,7 +49,7 @@ fn two_devices_that_say_the_same_are_two_lines_and_each_is_there_once() {
 }
 
 #[test]
-fn a_line_of_mine_keeps_its_place_on_the_screen_while_it_becomes_safe() {
+fn own_message_keeps_position_through_acknowledgements() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("anchor is out");
     let id = face.screen().active.unwrap().entries[0].id;
@@ -75,7 +75,7 @@ fn a_line_of_mine_keeps_its_place_on_the_screen_while_it_becomes_safe() {
 }
 
 #[test]
-fn a_line_of_mine_has_the_time_of_the_servers_before_they_have_it_and_after() {
+fn own_message_uses_server_time_before_and_after_ack() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let time = |face: &Face| face.screen().active.unwrap().entries[0].time_ms;
     face.pass(1000);
@@ -87,7 +87,7 @@ fn a_line_of_mine_has_the_time_of_the_servers_before_they_have_it_and_after() {
 }
 
 #[test]
-fn what_is_half_said_and_where_outlives_the_program() {
+fn draft_and_active_conversation_survive_restart() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0), told("galley", 0, 0)], vec![]);
     face.act(Action::Open(room("galley")));
     face.act(Action::SetDraft("is there".into()));
@@ -99,7 +99,7 @@ fn what_is_half_said_and_where_outlives_the_program() {
 }
 
 #[test]
-fn a_line_that_a_crash_left_waits_in_the_private_group_that_it_is_for() {
+fn message_restored_after_crash_waits_in_its_group() {
     let group = RoomId::new(77);
     let (to, text) = (Target::Room(by_id(group, "ann-bob")), "soup?".into());
     let left = Note::Said { nth: 1, to, text, level: Level::Stored };
@@ -111,7 +111,7 @@ fn a_line_that_a_crash_left_waits_in_the_private_group_that_it_is_for() {
 }
 
 #[test]
-fn what_is_said_before_any_server_answers_is_for_the_room_that_was_in_front() {
+fn message_before_first_connection_targets_restored_room() {
     let deck = || vec![told("deck", 0, 0)];
     let mut before = Face::new(Age::Now, deck(), vec![]);
     before.pass(2000);
@@ -119,14 +119,14 @@ fn what_is_said_before_any_server_answers_is_for_the_room_that_was_in_front() {
     face.minor = IDS_SINCE;
     face.types("soup?");
     face.pass(0);
-    // Whatever is called deck by now.
+    // By ID, whichever room is now called deck.
     let said = by_id(RoomId::public("deck"), "deck");
     assert_eq!(face.said[0].to, Target::Room(said.clone()));
     assert_eq!(face.opens, [(said, Mode::Watch)]);
 }
 
 #[test]
-fn what_is_said_on_the_way_into_a_new_room_is_not_for_the_deleted_one_of_its_name() {
+fn message_while_joining_new_room_does_not_target_deleted_namesake() {
     let mut face = Face::before_any_server(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.minor = IDS_SINCE;
     face.pass(0);
@@ -134,7 +134,7 @@ fn what_is_said_on_the_way_into_a_new_room_is_not_for_the_deleted_one_of_its_nam
     let (room, name) = (RoomId::public("deck"), "deck".to_owned());
     face.item(Item::RoomClosed(RoomClosed { room, name, why }));
     for text in ["/join deck", "soup?"] {
-        // No answer is taken in between.
+        // No response is processed in between.
         for act in [Action::SetDraft(text.into()), Action::Submit] {
             face.view.handle(face.now(), Input::Action(act));
         }
@@ -144,7 +144,7 @@ fn what_is_said_on_the_way_into_a_new_room_is_not_for_the_deleted_one_of_its_nam
 }
 
 #[test]
-fn what_waits_for_a_server_after_a_restart_has_the_names_of_its_writer_and_of_whom_it_is_for() {
+fn restored_message_has_sender_and_recipient_names() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("/msg cook");
     face.act(Action::Open(room("deck")));
@@ -161,7 +161,7 @@ fn what_waits_for_a_server_after_a_restart_has_the_names_of_its_writer_and_of_wh
 }
 
 #[test]
-fn a_refused_line_stays_and_can_be_said_again_or_dropped() {
+fn rejected_message_can_be_retried_or_dismissed() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("soup?");
     face.item(refused(face.said[0].request, Code::Forbidden));
@@ -176,7 +176,7 @@ fn a_refused_line_stays_and_can_be_said_again_or_dropped() {
 }
 
 #[test]
-fn what_is_refused_after_its_conversation_was_closed_is_shown_to_its_writer_where_he_is() {
+fn rejection_after_closing_is_shown_in_active_conversation() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     ["/msg cook soup?", "/q"].into_iter().for_each(|line| face.types(line));
     face.item(refused(face.said[0].request, Code::Forbidden));
@@ -185,7 +185,7 @@ fn what_is_refused_after_its_conversation_was_closed_is_shown_to_its_writer_wher
 }
 
 #[test]
-fn whoever_says_what_no_server_takes_is_told_why_it_waits() {
+fn held_message_shows_why_it_waits() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("soup?");
     face.item(refused(face.said[0].request, Code::Storage));
@@ -197,7 +197,7 @@ fn whoever_says_what_no_server_takes_is_told_why_it_waits() {
 }
 
 #[test]
-fn a_line_that_was_perhaps_said_is_there_once_when_its_server_returns() {
+fn unconfirmed_message_appears_once_when_its_server_returns() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.types("soup?");
     face.fails_over();
@@ -209,7 +209,7 @@ fn a_line_that_was_perhaps_said_is_there_once_when_its_server_returns() {
 }
 
 #[test]
-fn what_is_too_long_to_be_said_stays_in_the_box_of_whom_it_is_for() {
+fn oversized_text_stays_in_recipients_composer() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let long = "x".repeat(2 << 20);
     for (typed, conv, left) in [
@@ -224,7 +224,7 @@ fn what_is_too_long_to_be_said_stays_in_the_box_of_whom_it_is_for() {
 }
 
 #[test]
-fn a_password_that_is_being_typed_is_kept_nowhere() {
+fn password_being_typed_is_never_saved() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     for (text, is_kept) in [("/login bosun correct", false), ("correct", true)] {
         face.act(Action::SetDraft(text.into()));
@@ -235,7 +235,7 @@ fn a_password_that_is_being_typed_is_kept_nowhere() {
 }
 
 #[test]
-fn a_command_of_a_button_leaves_what_is_half_said() {
+fn run_command_leaves_draft_unchanged() {
     let mut face = Face::new(Age::Now, vec![], vec![]);
     face.act(Action::SetDraft("half a sentence".into()));
     face.act(Action::RunCommand("/me waves".into()));

@@ -1,4 +1,4 @@
-//! What a room is about, as it stands above the lines.
+//! The topic shown above a room's timeline.
 
 use super::*;
 
@@ -15,25 +15,25 @@ fn sets(room: &str, at: u64, text: &str) -> Sent {
         kind: body.kind(),
         body: body.encode(),
     };
-    // Each by a server of its own: what comes late was taken by another one.
+    // Each comes from a different server, because a late event was accepted elsewhere.
     Sent { origin: Origin::new(at.into()), event: Arc::new(event) }
 }
 
-/// The topic that is seen once that line has come.
+/// The topic shown after this event arrives.
 fn topic(face: &mut Face, line: Sent) -> String {
     face.item(Item::Event(Shown { line, late: false }));
     face.screen().active.unwrap().topic
 }
 
 #[test]
-fn a_topic_is_seen_as_soon_as_somebody_sets_it_and_an_older_one_is_not() {
+fn newer_topic_applies_and_older_does_not() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     let lines = [sets("deck", 20, "bread"), sets("deck", 10, "late"), sets("deck", 30, "")];
     assert_eq!(lines.map(|line| topic(&mut face, line)), ["bread", "bread", ""]);
 }
 
 #[test]
-fn a_topic_that_stood_when_one_came_is_not_taken_back_by_an_older_one() {
+fn initial_topic_is_not_overridden_by_older_event() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.last = vec![sets("galley", 20, "soup")];
     face.types("/join galley");
@@ -42,7 +42,7 @@ fn a_topic_that_stood_when_one_came_is_not_taken_back_by_an_older_one() {
 }
 
 #[test]
-fn of_a_topic_that_comes_late_a_server_tells_whether_it_stands() {
+fn server_decides_whether_late_topic_applies() {
     for stands in [sets("deck", 20, "soup"), sets("deck", 10, "late")] {
         let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
         face.last = vec![stands.clone()];
@@ -52,7 +52,7 @@ fn of_a_topic_that_comes_late_a_server_tells_whether_it_stands() {
 }
 
 #[test]
-fn a_topic_that_was_set_while_no_server_answered_is_seen_though_its_line_never_comes() {
+fn topic_set_during_outage_is_fetched() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     face.last = vec![sets("deck", 10, "bread")];
     face.fails_over();
@@ -60,7 +60,7 @@ fn a_topic_that_was_set_while_no_server_answered_is_seen_though_its_line_never_c
 }
 
 #[test]
-fn whoever_asks_for_the_topic_is_told_who_set_it() {
+fn topic_command_shows_author() {
     let mut face = Face::new(Age::Now, vec![told("deck", 0, 0)], vec![]);
     (face.topic, face.last) = ("soup", vec![sets("deck", 0, "soup")]);
     face.types("/topic");

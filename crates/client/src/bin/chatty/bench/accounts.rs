@@ -1,5 +1,5 @@
-//! Accounts with passwords, for `--logins` and `--guesses`. To register one takes a server as long as a slow hash,
-//! so they can be kept in a file for the next run.
+//! Password accounts for `--logins` and `--guesses`. Each registration costs the server a slow
+//! hash, so the accounts can be saved in a file for the next run.
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
@@ -22,24 +22,24 @@ use super::way::Way;
 use crate::Trouble;
 use crate::out::{self, Out};
 
-/// What all of them call their device: the same name is the same device.
+/// The device name of all accounts. Logins with the same name count as the same device.
 const DEVICE: &str = "bench";
-/// The next one must be registered within this.
+/// The timeout for each further registration.
 const NEXT_MAX: Duration = Duration::from_secs(60);
 
-/// Accounts that are alike but for their numbers, from 0.
+/// Accounts that differ only in their number, counted from 0.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Accounts {
-    /// The authority of their cluster.
+    /// The certificate authority of their cluster.
     authority: String,
     count: usize,
-    /// What their names begin with.
+    /// The prefix of their names.
     name: String,
-    /// What their passwords begin with.
+    /// The prefix of their passwords.
     password: String,
 }
 
-/// They are registered.
+/// The report that all accounts are registered.
 #[derive(Serialize)]
 struct Registered {
     #[serde(rename = "type")]
@@ -49,7 +49,7 @@ struct Registered {
 }
 
 impl Accounts {
-    /// So many, of the plan's file or new ones.
+    /// Returns `count` accounts, from the plan's file or newly registered.
     pub async fn prepare(
         cluster: &Cluster,
         out: Out,
@@ -73,7 +73,7 @@ impl Accounts {
         Ok(accounts)
     }
 
-    /// What the person of that number says.
+    /// The credentials of the account with this number.
     pub fn login(&self, number: usize) -> Login {
         let Self { name, password, .. } = self;
         let (name, password) = (format!("{name}-{number}"), format!("{password}-{number}"));
@@ -121,7 +121,7 @@ fn read(file: &Path) -> Result<Option<Accounts>, Trouble> {
     kept.map(Some).map_err(why)
 }
 
-/// A guest becomes the person of his number.
+/// Registers a guest as the account with the client's number.
 async fn register(accounts: Accounts, begin: Begin, arrived: Arrived) {
     let Begin { client, config, seed, way, turn: _turn } = begin;
     let mut driver = way.drive(Client::new(config, seed));
@@ -140,11 +140,11 @@ async fn register(accounts: Accounts, begin: Begin, arrived: Arrived) {
         }
     };
     leave(driver).await;
-    // Nobody listens any more if another one failed.
+    // The receiver is gone if another client failed.
     let _ = arrived.send(arrival);
 }
 
-/// Comes in with nothing but a name and a password; tells where.
+/// Logs in with only a name and a password. Returns the driver and the server's name.
 pub async fn log_in(
     way: &Way,
     config: Config,
@@ -163,7 +163,7 @@ pub async fn log_in(
     }
 }
 
-/// Says goodbye.
+/// Detaches and waits for the session to end.
 pub async fn leave(mut driver: Driver) {
     if driver.client().is_ended() {
         return;
@@ -172,7 +172,7 @@ pub async fn leave(mut driver: Driver) {
     while !matches!(driver.next().await, ClientEvent::Ended(_)) {}
 }
 
-/// Why a session is over that was to go on.
+/// Describes why a session ended unexpectedly.
 pub fn ended(why: Option<chatty_client::Failure>) -> String {
     why.map_or_else(|| "the session ended".to_owned(), |why| why.to_string())
 }
@@ -182,7 +182,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accounts_are_the_same_in_the_next_run_and_nobody_else_reads_their_passwords() {
+    fn saved_accounts_round_trip_and_file_is_private() {
         use std::os::unix::fs::PermissionsExt as _;
 
         let file = std::env::temp_dir().join(format!("chatty-logins-{}", std::process::id()));

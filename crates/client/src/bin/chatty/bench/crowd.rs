@@ -1,8 +1,9 @@
-//! `bench --crowd`: as `storm.rs`, but each client has what a person has. It is a member of ten rooms, follows
-//! the list of them, and watches the people of each. When its server ends it is at home again once another one
-//! has told it the whole list and, of every room, that all its people are here.
+//! `bench --crowd`: like `storm.rs`, but each client has the state of a real user. It is a member
+//! of ten rooms and subscribes to its room list and to each member list. After its server dies, it
+//! has recovered once another server has sent the whole room list and reported every member of
+//! every room as online.
 //!
-//! The time counts from the end of the server's process.
+//! Time is measured from the exit of the server's process.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -23,13 +24,13 @@ use super::{Plan, death};
 use crate::Trouble;
 use crate::out::Out;
 
-/// Rooms of each client.
+/// Rooms per client.
 const ROOMS: usize = 10;
-/// People of each room.
+/// Members per room.
 const PEOPLE: usize = 50;
-/// All must be at home within this at first: each of them joins its rooms…
+/// The timeout for all clients to join their rooms and sync initially.
 const SETUP_MAX: Duration = Duration::from_secs(180);
-/// … and within this again.
+/// The timeout for all clients to resync after the failover.
 const AGAIN_MAX: Duration = Duration::from_secs(60);
 
 pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Result<(), Trouble> {
@@ -39,7 +40,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     }
     let (roam, process) =
         (Roam::First(cluster.address_of(server)?), Running::find(cluster, server)?);
-    // What other runs left in their rooms is not counted.
+    // A random run ID keeps the members that earlier runs left behind out of the count.
     let run = chatty_client::chat::seed()?;
     let groups = plan.clients / PEOPLE;
     let live = move |begin: Begin, arrived: Arrived| live(run, groups, begin, arrived);
@@ -53,14 +54,14 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     out.put(&moved, |_| moved.line("have their rooms and all people in them"))
 }
 
-/// The rooms of a client, by number. Each has `PEOPLE` members. In the first a group is among itself; in the
-/// others everybody meets people of other groups.
+/// The room numbers of a client. Each room has `ROOM_MEMBERS` members. The first holds exactly one
+/// group, and the others mix groups.
 fn rooms_of(client: usize, groups: usize) -> [usize; ROOMS] {
     let (group, seat) = (client / PEOPLE, client % PEOPLE);
     std::array::from_fn(|nth| nth * groups + (group + nth * seat) % groups)
 }
 
-/// The client machine, with the facts that it leaves to whoever asked for them.
+/// The client state machine, wrapped to also yield the updates that it leaves to their subscriber.
 struct Telling(Client);
 
 enum Told {
@@ -92,13 +93,13 @@ impl Machine for Telling {
     }
 }
 
-/// What a client knows of one of its rooms, from the server where it is.
+/// What a client has learned about one of its rooms from its current server.
 #[derive(Debug, Default)]
 struct Room {
     is_open: bool,
-    /// Whether it is in the list.
+    /// Whether the room is in the room list.
     is_listed: bool,
-    /// Whether all its people are here.
+    /// Whether all its members are online.
     is_full: bool,
 }
 
@@ -107,7 +108,7 @@ struct Home {
     rooms: BTreeMap<RoomId, Room>,
     server: String,
     last_ticket: u64,
-    /// The request for the list, until it is answered.
+    /// The pending request for the room list.
     list: Option<Ticket>,
 }
 
@@ -127,7 +128,7 @@ async fn live(run: u64, groups: usize, begin: Begin, arrived: Arrived) {
             Command::Ask { ticket, ask }
         });
     }
-    // Everybody says something in one of his rooms, so that there is news in all of them.
+    // Each client posts in one of its rooms, so that every room has unread messages.
     if let Some(room) = names.into_iter().nth(client % ROOMS) {
         home.command(|ticket| {
             let (to, text) = (Target::Room(room), "hello".to_owned());
@@ -205,7 +206,8 @@ impl Home {
         Ok(())
     }
 
-    /// Asks a new server for everything: what the one before told is void.
+    /// Requests everything from a new server, because the previous server's updates no longer
+    /// apply.
     fn begin(&mut self) {
         let list = self.ticket();
         self.list = Some(list);
@@ -238,7 +240,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_room_has_its_people_and_every_client_its_rooms() {
+    fn every_room_gets_its_full_member_count() {
         for groups in [1, 4, 40] {
             let mut people = vec![0; groups * ROOMS];
             for client in 0..groups * PEOPLE {

@@ -1,4 +1,5 @@
-//! The end of a server at which all clients are, and how long after it each has again what it had there.
+//! Waits for the server that holds all clients to exit, and measures how long each client takes to
+//! recover.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -9,10 +10,10 @@ use super::servers::Running;
 use super::storm::{Arrival, Arrivals, END_MAX, incomplete};
 use crate::Trouble;
 
-/// How often it is looked whether the server has ended.
+/// How often to check whether the server has exited.
 const LOOK: Duration = Duration::from_millis(2);
 
-/// Waits for it.
+/// Waits for the process to exit and returns the time.
 pub(super) async fn of(process: &Running) -> Result<Instant, Trouble> {
     let began = Instant::now();
     while !process.has_ended() {
@@ -24,7 +25,8 @@ pub(super) async fn of(process: &Running) -> Result<Instant, Trouble> {
     Ok(Instant::now())
 }
 
-/// Waits until so many clients have arrived elsewhere; tells of each where, and how long after the end.
+/// Waits until `clients` clients have moved to another server. Returns each one's server and the
+/// time since the exit.
 pub(super) async fn survived(
     clients: usize,
     arrivals: &mut Arrivals,
@@ -36,7 +38,7 @@ pub(super) async fn survived(
     while home.len() < clients {
         match timeout_at(until, arrivals.recv()).await {
             Ok(Some(Ok(Arrival { client, server: next, at, .. }))) => {
-                // One that moves on is counted where it is at last.
+                // A client that moves again is counted at its last server.
                 if next != server {
                     home.insert(client, (next, at.saturating_duration_since(ended)));
                 }

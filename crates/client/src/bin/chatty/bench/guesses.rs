@@ -1,8 +1,9 @@
-//! `bench --guesses`: somebody guesses at a password, and its owner goes on: he talks with the token that he has, and
-//! logs in elsewhere.
+//! `bench --guesses`: an attacker guesses a password while the account's owner keeps sending
+//! messages with an existing token and logging in from elsewhere.
 //!
-//! All are on one machine. So the guesser and each login of the owner come by the door of pages, which can be reached
-//! from any address of that machine: the guesser always from one, the owner each time from a new one.
+//! Everything runs on one machine, so the guesser and the owner's logins use the web listener,
+//! which any local address can reach. The guesser always uses the same source address, and the
+//! owner a new one for each login.
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
@@ -28,35 +29,35 @@ use super::web;
 use crate::Trouble;
 use crate::out::Out;
 
-/// Where the guesses come from.
+/// The source address of the guesses.
 const GUESSER: Ipv4Addr = Ipv4Addr::new(127, 1, 0, 1);
 /// The owner logs in from the addresses after this one.
 const ELSEWHERE: Ipv4Addr = Ipv4Addr::new(127, 2, 0, 0);
-/// Between two messages of the owner…
+/// The interval between the owner's messages.
 const SAYS_EVERY: Duration = Duration::from_millis(20);
-/// … and between two logins.
+/// The interval between the owner's logins.
 const COMES_EVERY: Duration = Duration::from_millis(100);
-/// The most guesses without an answer. Beyond that, the guesser waits.
+/// The maximum number of unanswered guesses. At this limit the guesser waits.
 const UNANSWERED_MAX: usize = 1000;
-/// An answer comes within this, or is not waited for.
+/// How long to wait for the answer to a guess.
 const ANSWER_MAX: Duration = Duration::from_secs(5);
 
-/// Somebody who guesses, until this is dropped.
+/// Guesses passwords in the background until dropped.
 pub struct Guessing {
     answers: Arc<Answers>,
     _goes_on: oneshot::Sender<()>,
 }
 
-/// What his guesses are answered.
+/// Counts the answers to the guesses.
 #[derive(Debug, Default)]
 struct Answers {
-    /// That they are wrong.
+    /// Rejected as wrong.
     wrong: AtomicU64,
-    /// That he has to wait.
+    /// Throttled.
     slowed: AtomicU64,
 }
 
-/// How long what the owner does takes.
+/// The latencies that the owner experiences.
 #[derive(Serialize)]
 struct Owner {
     #[serde(rename = "type")]
@@ -69,7 +70,7 @@ struct Owner {
     logins: Latency,
 }
 
-/// Measures the owner of an account for so long, and once more while somebody guesses at his password.
+/// Measures the owner's latencies for `span`, then again while the password is being guessed.
 pub async fn run(
     cluster: &Cluster,
     out: Out,
@@ -91,7 +92,7 @@ pub async fn run(
     Ok(guessing)
 }
 
-/// The owner, or who wants to be him.
+/// The owner or the guesser.
 #[derive(Clone)]
 struct Person {
     way: Way,
@@ -100,7 +101,7 @@ struct Person {
 }
 
 impl Person {
-    /// The same at an address of this machine.
+    /// Returns a copy that connects from this local address.
     fn at(&self, address: Ipv4Addr) -> Self {
         let way = Way { door: Some(web::door(Some(address))), ..self.way.clone() };
         Self { way, ..self.clone() }
@@ -136,7 +137,7 @@ impl Person {
         })
     }
 
-    /// Says something again and again; how long each took until it was replicated.
+    /// Sends messages repeatedly and measures how long each takes to be replicated.
     async fn talk(&self, until: Instant) -> Result<Histogram, String> {
         let Self { way, config, login } = self;
         let (mut driver, _) = log_in(way, config.clone(), seed()?, login.clone()).await?;
@@ -162,7 +163,7 @@ impl Person {
         Ok(took)
     }
 
-    /// Logs in again and again, each time from another address; how long that took.
+    /// Logs in repeatedly, each time from a new address, and measures how long each login takes.
     async fn come(&self, until: Instant) -> Result<Histogram, String> {
         let (mut took, mut address) = (Histogram::default(), ELSEWHERE.to_bits());
         while Instant::now() < until {
@@ -177,7 +178,7 @@ impl Person {
         Ok(took)
     }
 
-    /// Says a wrong password, once.
+    /// Tries one wrong password.
     async fn guess(self, nth: u64, answers: Arc<Answers>) {
         let Self { way, config, login } = self;
         let login = Login { password: Secret::new(format!("wrong horse {nth}")), ..login };
@@ -197,20 +198,20 @@ impl Person {
             };
             count.fetch_add(1, Ordering::Relaxed);
         };
-        // Whoever is not answered is not counted.
+        // An unanswered guess is not counted.
         let _ = timeout(ANSWER_MAX, answered).await;
     }
 }
 
 impl Guessing {
-    /// He has a thread of his own.
+    /// Starts the guesser on its own thread.
     fn begin(owner: &Person, rate: u32) -> Self {
         let (goes_on, over) = oneshot::channel();
         let (guesser, answers) = (owner.at(GUESSER), Arc::new(Answers::default()));
         let answered = answers.clone();
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-            // Without one nothing is guessed, as the numbers say.
+            // Without a runtime there are no guesses, which the reported counts show.
             let Ok(runtime) = runtime else { return };
             runtime.block_on(async {
                 tokio::select! {
@@ -223,7 +224,7 @@ impl Guessing {
     }
 }
 
-/// Guesses so often a second.
+/// Makes `rate` guesses per second.
 async fn guess_on(guesser: &Person, rate: u32, answers: &Arc<Answers>) {
     let (mut ticks, mut unanswered) = (interval(Duration::from_secs(1) / rate), JoinSet::new());
     for nth in 0.. {

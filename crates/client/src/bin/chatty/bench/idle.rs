@@ -1,5 +1,5 @@
-//! `bench --idle`: what a client that says nothing costs its server. Each has what an open page has: a room in
-//! front with the people in it, and the list of its rooms.
+//! `bench --idle`: the memory that an idle client costs its server. Like an open web app, each
+//! client has one active room with its member list, and its room list.
 
 use std::time::{Duration, Instant};
 
@@ -18,11 +18,12 @@ use crate::out::Out;
 
 /// Clients in each room.
 const PER_ROOM: usize = 20;
-/// All must be attached within this. A server lets in 100 new guests a second once it has let in 2,000.
+/// The timeout for all clients to attach. After the first 2,000, a server admits 100 new guests per
+/// second.
 const SETUP_MAX: Duration = Duration::from_secs(300);
 const KIB_PER_MIB: f64 = 1024.0;
 
-/// What the clients cost.
+/// The memory cost of the clients.
 #[derive(Serialize)]
 struct Idle<'a> {
     #[serde(rename = "type")]
@@ -44,7 +45,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     let before_mib = process.memory()?;
     let mut arrivals = storm::begin(plan, cluster, Roam::Only(addr), live);
     let server = storm::all_at_one(plan, &mut arrivals, SETUP_MAX).await?;
-    // What the server needed to let them in is gone by then.
+    // By then the server has freed the memory that it used to admit them.
     match timeout(plan.seconds, arrivals.recv()).await {
         Err(_) => {}
         Ok(Some(Err(why))) => return Err(Trouble::Say(why)),

@@ -1,7 +1,7 @@
-//! `bench --logins`: people who have nothing but a name and a password lose their server, all at once. Whoever keeps
-//! a token, as chatty's own programs do, is measured by `storm.rs`.
+//! `bench --logins`: users who have only a name and a password all lose their server at once.
+//! Clients that store a token, as chatty's own do, are measured by `storm.rs`.
 //!
-//! The time counts from the end of the server's process.
+//! Time is measured from the exit of the server's process.
 
 use std::time::{Duration, Instant};
 
@@ -15,9 +15,10 @@ use super::{Plan, death, guesses};
 use crate::Trouble;
 use crate::out::Out;
 
-/// All must be in within this at first: the server may have to compare the slow hash of each password…
+/// The timeout for the initial logins. The server may have to compute the slow hash of every
+/// password.
 const SETUP_MAX: Duration = Duration::from_secs(600);
-/// … and within this again.
+/// The timeout for all users to log in again.
 const AGAIN_MAX: Duration = Duration::from_secs(180);
 
 pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Result<(), Trouble> {
@@ -27,7 +28,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
         0 => None,
         _ => Some(Running::find(cluster, server)?),
     };
-    // The last one is guessed at.
+    // The last account is the target of the guesses.
     let accounts = Accounts::prepare(cluster, out, plan, people + 1).await?;
     let _guessing = match plan.guesses {
         Some(rate) => {
@@ -48,7 +49,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     out.put(&moved, |_| moved.line("have logged in"))
 }
 
-/// Logs in, there at first and anywhere whenever that is lost.
+/// Logs in at the chosen server, then at any server whenever the connection is lost.
 async fn live(accounts: Accounts, begin: Begin, arrived: Arrived) {
     let Begin { client, mut config, mut seed, way, turn } = begin;
     let mut turn = Some(turn);
@@ -66,12 +67,12 @@ async fn live(accounts: Accounts, begin: Begin, arrived: Arrived) {
         }
         let Some(mut driver) = driver else { return };
         while !is_over(&driver.next().await) {}
-        // The driver would go on with its token; it is dropped.
+        // The driver is dropped, because it would reconnect with its token.
         (config.roam, seed) = (Roam::Anywhere, seed.wrapping_add(1));
     }
 }
 
-/// Whether a client that is attached is so no more.
+/// Whether the event means that an attached client has lost its session.
 const fn is_over(event: &ClientEvent) -> bool {
     matches!(
         event,

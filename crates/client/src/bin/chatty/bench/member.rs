@@ -1,4 +1,4 @@
-//! One client of the measurement.
+//! One client of the throughput and latency benchmark.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,16 +18,16 @@ use super::tally::{Histogram, Numbers};
 use super::way::Way;
 use crate::Trouble;
 
-/// Lines of each room that a client remembers beyond its cursor.
+/// How many timeline entries per room a client remembers beyond its cursor.
 const REMEMBERED: usize = 256;
-/// How long to wait, after the sending, for what is still on its way.
+/// How long to wait for messages in flight after sending stops.
 const DRAIN_MAX: Duration = Duration::from_secs(15);
-/// A sender in open loop that is later than this counts from when it should have sent. The runtime's timers are only
-/// exact to a millisecond or two.
+/// If an open-loop sender is later than this, latency counts from the scheduled send time. The
+/// runtime's timers are only accurate to a millisecond or two.
 const LATE: Duration = Duration::from_millis(5);
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What one client found.
+/// The measurements of one client.
 #[derive(Debug, Default)]
 pub struct MemberReport {
     pub client: usize,
@@ -35,20 +35,20 @@ pub struct MemberReport {
     pub replicated: Histogram,
     pub same: Histogram,
     pub other: Histogram,
-    /// Answers and deliveries while it was measured.
+    /// Acknowledgements and deliveries within the measured interval.
     pub acknowledged: u64,
     pub delivered: u64,
-    /// By room: how many messages it said, and which of them nobody acknowledged.
+    /// Per room: how many messages the client sent, and which were never acknowledged.
     pub said: BTreeMap<usize, u64>,
     pub unanswered: Vec<(usize, u64)>,
-    /// By room and sender: what it got.
+    /// The message numbers received, by room and sender.
     pub got: BTreeMap<usize, BTreeMap<usize, Numbers>>,
     pub repeated: u64,
-    /// How often it lost its server, by the reason.
+    /// How often the client lost its server, by reason.
     pub lost_servers: BTreeMap<String, u64>,
 }
 
-/// One client.
+/// A client that sends and receives benchmark messages.
 pub struct Member {
     n: usize,
     shared: Arc<Shared>,
@@ -60,18 +60,18 @@ pub struct Member {
     server: String,
     report: MemberReport,
     received: BTreeMap<usize, u64>,
-    /// Unanswered messages: their room and number, and how late they were said.
+    /// Unacknowledged messages: their room, their number and how late they were sent.
     asked: BTreeMap<Ticket, (usize, u64, u64)>,
     last_ticket: u64,
-    /// The next room to say something in.
+    /// The next room to send to.
     turn: usize,
     padding: String,
-    /// What is measured, in microseconds of the run.
+    /// The measured interval, in microseconds since the run started.
     measured: std::ops::Range<u64>,
     flow: Flow,
 }
 
-/// Whether an answer lets a sender in closed loop go on.
+/// Whether an acknowledgement triggers a closed-loop sender's next message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Flow {
     Sending,
@@ -186,7 +186,7 @@ impl Member {
         Ticket(self.last_ticket)
     }
 
-    /// Sends until the time is over.
+    /// Sends until the time is up.
     async fn send(&mut self, start: Instant) -> Result<(), String> {
         let plan = self.shared.plan.clone();
         let end = start + plan.warmup + plan.seconds;
@@ -202,7 +202,7 @@ impl Member {
             None => {
                 let senders = u32::try_from(plan.senders()).unwrap_or(u32::MAX);
                 let every = Duration::from_secs_f64(f64::from(senders) / plan.rate);
-                // Spread over the first interval, so that senders do not speak at one moment.
+                // Stagger the senders over the first interval, so that they don't all send at once.
                 let offset = every
                     .mul_f64(f64::from(u32::try_from(self.n).unwrap_or(0)) / f64::from(senders));
                 let mut next = start + offset;
@@ -325,7 +325,7 @@ impl Member {
     fn on_line(&mut self, line: &Line) {
         let Some(room) = self.open.get(&line.event.room).copied() else { return };
         let Some(Body::Msg(msg)) = line.event.body() else { return };
-        // Another run's messages may still be coming.
+        // Messages from an earlier run may still arrive.
         let Some((sender, number, at, server)) = parse(&msg.text, self.shared.run) else { return };
         let numbers = self.report.got.entry(room).or_default().entry(sender).or_default();
         if !numbers.see(number) {
@@ -347,7 +347,7 @@ impl Member {
         }
     }
 
-    /// Waits for the answers and for everybody's messages.
+    /// Waits for all acknowledgements and all other clients' messages.
     async fn drain(&mut self, start: Instant) -> Result<(), String> {
         let plan = &self.shared.plan;
         let end = start + plan.warmup + plan.seconds;
@@ -367,7 +367,7 @@ impl Member {
     }
 }
 
-/// Sender, number, moment and server of a message of this run.
+/// Parses the sender, number, send time and server from a message of this run.
 fn parse(text: &str, run: u32) -> Option<(usize, u64, u64, &str)> {
     let mut words = text.split(' ');
     let is_ours = u32::from_str_radix(words.next()?, 16) == Ok(run);

@@ -1,8 +1,8 @@
-//! `bench`: many clients in one process, what they measured, and whether every delivery is right.
+//! `bench`: runs many clients in one process, reports their measurements and checks every delivery.
 //!
-//! Every message carries its room, its sender, its number and when it was said. Every member of a
-//! room checks that each message of each sender reaches it once; a loss or a repetition ends the
-//! program with an error. In open loop the time a late sender should have sent at counts.
+//! Every message carries its room, sender, sequence number and send time. Each member of a room
+//! checks that it receives each sender's messages exactly once. A lost or duplicated message makes
+//! the program fail. In open loop, a late sender's latency counts from the scheduled send time.
 
 mod accounts;
 mod crowd;
@@ -35,14 +35,14 @@ use member::{Member, MemberReport};
 use servers::Usage;
 use way::{Through, Way};
 
-/// Most clients that dial with sockets of their own. If there are more, they share a few.
+/// Up to this many clients get a socket each. More clients share sockets.
 const OWN_SOCKETS_MAX: usize = 64;
-/// Clients on one shared socket. With hundreds, what comes waits seconds in its buffer, and a server that
-/// answers at once seems silent.
+/// Clients per shared socket. With hundreds, packets wait for seconds in its buffer, and a
+/// responsive server appears silent.
 const CLIENTS_A_SOCKET: usize = 16;
-/// Most shared sockets: a system gives a program 1,024 files if nobody asked for more.
+/// The maximum number of shared sockets. The default limit on open files is 1,024.
 const SHARED_SOCKETS_MAX: usize = 512;
-/// All clients must be attached, with their rooms open, within this.
+/// The timeout for all clients to attach and open their rooms.
 const SETUP_MAX: Duration = Duration::from_secs(60);
 
 /// What to measure.
@@ -151,7 +151,8 @@ impl Plan {
         self.senders.unwrap_or(self.clients).min(self.clients)
     }
 
-    /// The rooms of a client: neighbours on a ring share them, so that all have as many.
+    /// The rooms of a client. Neighbours on a ring share rooms, so that every client has the same
+    /// number.
     fn rooms_of(&self, client: usize) -> Vec<usize> {
         let (clients, members) = (self.clients, self.members());
         let first = |room: usize| room * members % clients;
@@ -160,18 +161,18 @@ impl Plan {
     }
 }
 
-/// What all clients share.
+/// State shared by all clients.
 struct Shared {
     plan: Plan,
-    /// Tells the runs apart: their messages are in the same rooms.
+    /// Identifies this run, because all runs use the same rooms.
     run: u32,
     began: Instant,
     ready: AtomicUsize,
-    /// When the sending begins.
+    /// When sending starts.
     start: watch::Sender<Option<Instant>>,
-    /// Senders that have said all they will.
+    /// How many senders have finished.
     finished: AtomicUsize,
-    /// Messages said in each room.
+    /// Messages sent to each room.
     said: Vec<AtomicU64>,
 }
 

@@ -1,4 +1,4 @@
-//! What the measurement found, and whether anything was lost or repeated.
+//! Reports the benchmark's results, including lost and duplicated messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +32,7 @@ impl Latency {
         }
     }
 
-    /// For a person.
+    /// A human-readable summary.
     pub fn words(&self) -> String {
         let Self { count, p50_ms, p99_ms, max_ms, .. } = self;
         format!("p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms, max {max_ms:.1} ms ({count})")
@@ -54,7 +54,7 @@ struct Found {
     same_server: Latency,
     other_server: Latency,
     failovers: u64,
-    /// The same, by the reason.
+    /// The failovers, by reason.
     failovers_by_reason: BTreeMap<String, u64>,
     unanswered: usize,
     lost: u64,
@@ -113,7 +113,7 @@ pub fn print(out: Out, plan: &Plan, reports: &[MemberReport], used: &Usage) -> R
     if told.is_empty() { Ok(()) } else { Err(Trouble::Say(told.join(", "))) }
 }
 
-/// Acknowledged messages that a member of their room did not get.
+/// Counts the acknowledged messages that a member of their room did not receive.
 fn lost(plan: &Plan, reports: &[MemberReport]) -> u64 {
     let mut said: BTreeMap<usize, Vec<(usize, u64)>> = BTreeMap::new();
     let mut open: BTreeSet<(usize, usize, u64)> = BTreeSet::new();

@@ -1,4 +1,5 @@
-//! What the servers' processes used, from `/proc`; only of a cluster on this machine.
+//! CPU and memory use of the server processes, read from `/proc`. This only works for a cluster on
+//! this machine.
 
 use std::path::Path;
 
@@ -7,10 +8,11 @@ use serde::Serialize;
 
 use crate::Trouble;
 
-/// Clock ticks in a second: what Linux tells programs, whatever the kernel's own clock.
+/// Clock ticks per second as Linux reports them to programs, regardless of the kernel's own tick
+/// rate.
 const TICKS: f64 = 100.0;
 
-/// What one process used.
+/// The resource use of one process.
 #[derive(Clone, Debug, Serialize)]
 pub struct Process {
     pub server: String,
@@ -18,7 +20,7 @@ pub struct Process {
     pub rss_mib: f64,
 }
 
-/// What all servers used, and this process.
+/// The resource use of all servers and of this process.
 #[derive(Clone, Debug, Default)]
 pub struct Usage {
     pub servers: Vec<Process>,
@@ -39,7 +41,8 @@ impl Usage {
         usage
     }
 
-    /// What was used since then; memory as it is now. A server that was restarted counts anew.
+    /// Returns the CPU time used since `before`, and the current memory. A restarted server counts
+    /// from its restart.
     pub fn since(mut self, before: &Self) -> Self {
         self.own_cpu_s -= before.own_cpu_s;
         for process in &mut self.servers {
@@ -59,7 +62,7 @@ pub struct Running {
 }
 
 impl Running {
-    /// That of a server given by name or address.
+    /// Finds the process of a server, given its name or address.
     pub fn find(cluster: &Cluster, server: &str) -> Result<Self, Trouble> {
         let addr = cluster.address_of(server)?;
         let known = cluster.servers.iter().find(|known| known.addr == addr);
@@ -70,12 +73,12 @@ impl Running {
         Ok(Self { pid: pid.ok_or_else(why)? })
     }
 
-    /// The process of that number.
+    /// The process with this ID.
     pub fn number(pid: u32) -> Self {
         Self { pid: pid.to_string() }
     }
 
-    /// One that has ended, and whose parent has not noticed yet, has no command line any more.
+    /// Whether the process has exited. A zombie counts too, because its command line is empty.
     pub fn has_ended(&self) -> bool {
         std::fs::read(format!("/proc/{}/cmdline", self.pid)).unwrap_or_default().is_empty()
     }
@@ -86,12 +89,12 @@ impl Running {
     }
 }
 
-/// The process of the server in that folder.
+/// The process ID of the server in this folder.
 fn pid_of(folder: &Path) -> Option<String> {
     noted(folder).or_else(|| listening(folder))
 }
 
-/// As `scripts/cluster` notes it, if it is a server still.
+/// The ID that `scripts/cluster` recorded, if that process is still a server.
 fn noted(folder: &Path) -> Option<String> {
     let file = std::fs::read_to_string(folder.join("pid")).ok()?;
     let pid = file.split_whitespace().next()?;
@@ -99,7 +102,7 @@ fn noted(folder: &Path) -> Option<String> {
     command.contains("chatty-server").then(|| pid.to_owned())
 }
 
-/// Whoever listens at the socket for its operator: the system knows.
+/// The ID of the process that listens on the control socket, from the peer credentials.
 #[cfg(target_os = "linux")]
 fn listening(folder: &Path) -> Option<String> {
     use nix::sys::socket::{getsockopt, sockopt::PeerCredentials};
@@ -113,10 +116,10 @@ fn listening(_folder: &Path) -> Option<String> {
     None
 }
 
-/// Seconds of processor time.
+/// CPU time in seconds.
 fn cpu(pid: &str) -> Option<f64> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The program's name, in brackets, may hold blanks: fields are counted after it.
+    // The program name, in parentheses, may contain spaces, so fields are counted after it.
     let (_, fields) = stat.rsplit_once(") ")?;
     let fields: Vec<&str> = fields.split(' ').collect();
     let ticks = |at: usize| fields.get(at)?.parse::<f64>().ok();
@@ -136,14 +139,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_that_is_not_there_has_ended() {
+    fn missing_process_counts_as_exited() {
         let ended = ["self", "0"].map(|pid| Running { pid: pid.to_owned() });
         assert_eq!(ended.map(|process| process.has_ended()), [false, true]);
     }
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_server_is_found_by_the_socket_at_which_it_listens() {
+    fn server_is_found_by_its_control_socket() {
         let folder = std::env::temp_dir().join(format!("chatty-bench-{}", std::process::id()));
         std::fs::create_dir_all(folder.join("data")).unwrap();
         let socket = std::os::unix::net::UnixListener::bind(folder.join("data/control.sock"));

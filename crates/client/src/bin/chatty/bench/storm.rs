@@ -1,5 +1,5 @@
-//! `bench --storm`: all clients attach to one server and wait for its end; then it is told how
-//! long each was without a server, and where they went.
+//! `bench --storm`: a reconnection storm. All clients attach to one server and wait for it to exit.
+//! The report shows how long each was disconnected and where it reconnected.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,38 +18,38 @@ use super::way::{Through, Way};
 use crate::Trouble;
 use crate::out::Out;
 
-/// Clients that share a socket: as few as a machine's limit of open files allows for thousands.
+/// Clients per socket: as few as the limit on open files allows with thousands of clients.
 const CLIENTS_PER_SOCKET: usize = 100;
-/// Clients of a thread that attach at the same time, at first.
+/// How many clients of a thread attach concurrently during setup.
 const ATTACHING: usize = 16;
 /// Clients in each room.
 const PER_ROOM: usize = 20;
-/// All must be attached within this, at first and again.
+/// The timeout for all clients to attach, both initially and after the failover.
 const SETTLED_MAX: Duration = Duration::from_secs(60);
-/// How long to wait for the end of the server.
+/// How long to wait for the server to exit.
 pub(super) const END_MAX: Duration = Duration::from_secs(600);
 
-/// A client has a server, and all that it wants there.
+/// Reports that a client is attached and has all the state that it needs.
 pub(super) struct Arrival {
     pub(super) client: usize,
     pub(super) server: String,
     pub(super) at: Instant,
-    /// How long it had none.
+    /// How long it was disconnected.
     pub(super) outage: Option<Duration>,
 }
 
-/// Where clients tell of themselves, or why they cannot go on.
+/// Where clients report their arrival or a fatal error.
 pub(super) type Arrived = mpsc::UnboundedSender<Result<Arrival, String>>;
-/// Where that is heard.
+/// The receiving end of [`ArrivalSender`].
 pub(super) type Arrivals = mpsc::UnboundedReceiver<Result<Arrival, String>>;
 
-/// What a client begins with.
+/// What a client needs to start.
 pub(super) struct Begin {
     pub(super) client: usize,
     pub(super) config: Config,
     pub(super) seed: u64,
     pub(super) way: Way,
-    /// To be dropped once it has arrived: then the next one comes.
+    /// The client drops this once it has arrived, which lets the next one attach.
     pub(super) turn: OwnedSemaphorePermit,
 }
 
@@ -62,7 +62,7 @@ struct Attached<'a> {
     seconds: f64,
 }
 
-/// Where the clients went, and how long that took.
+/// Where the clients reconnected, and how long that took.
 #[derive(Serialize)]
 pub(super) struct Moved {
     #[serde(rename = "type")]
@@ -75,7 +75,7 @@ pub(super) struct Moved {
 }
 
 impl Moved {
-    /// Of each client its new server, and how long it took.
+    /// Builds the report from each client's new server and recovery time.
     pub(super) fn of(kind: &'static str, moves: &BTreeMap<usize, (String, Duration)>) -> Self {
         let mut servers: BTreeMap<String, usize> = BTreeMap::new();
         let mut times: Vec<f64> = Vec::new();
@@ -95,7 +95,7 @@ impl Moved {
         }
     }
 
-    /// For a person: what the clients have done again, where, and how long that took.
+    /// A human-readable summary of what the clients recovered, where, and how long it took.
     pub(super) fn line(&self, what: &str) -> String {
         let Self { clients, p50_ms, p99_ms, max_ms, .. } = self;
         let places: Vec<_> = self.servers.iter().map(|(s, n)| format!("{n} on {s}")).collect();
@@ -120,7 +120,8 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
                 if outages.is_empty() {
                     until = (Instant::now() + SETTLED_MAX).into();
                 }
-                // One that moves on is counted where it is, with all it waited.
+                // A client that moves again is counted at its last server, with the sum of its
+                // outages.
                 let before = outages.remove(&client).map_or(Duration::ZERO, |(_, outage)| outage);
                 outages.insert(client, (server, before + outage.unwrap_or_default()));
             }
@@ -132,7 +133,7 @@ pub async fn run(cluster: &Cluster, out: Out, plan: &Plan, server: &str) -> Resu
     out.put(&moved, |_| moved.line("have a server"))
 }
 
-/// Waits until all clients have arrived at one server, and says so. Tells which it is.
+/// Waits until all clients are attached to one server, reports that, and returns the server's name.
 pub(super) async fn gather(
     out: Out,
     plan: &Plan,
@@ -149,7 +150,7 @@ pub(super) async fn gather(
     Ok(server)
 }
 
-/// The same without a word.
+/// Like [`gather`], but prints nothing.
 pub(super) async fn all_at_one(
     plan: &Plan,
     arrivals: &mut Arrivals,
@@ -164,7 +165,7 @@ pub(super) async fn all_at_one(
             Ok(None) | Err(_) => return Err(incomplete(here.len(), plan.clients)),
         };
     }
-    // The others' sessions would not be moved by that server's end.
+    // That server's exit would not affect clients that are attached elsewhere.
     let first = here.values().next().cloned().unwrap_or_default();
     let settled = here.values().filter(|server| **server == first).count();
     if settled < plan.clients {
@@ -177,8 +178,8 @@ pub(super) fn incomplete(count: usize, of: usize) -> Trouble {
     Trouble::Say(format!("only {count} of {of} clients are attached as they should be"))
 }
 
-/// Has all clients live in threads of their own, which end with whoever listens. They come to these
-/// servers at first.
+/// Runs all clients on worker threads, which stop when the receiver is dropped. `roam` selects
+/// their initial servers.
 pub(super) fn begin<L, F>(plan: &Plan, cluster: &Cluster, roam: Roam, live: L) -> Arrivals
 where
     L: Fn(Begin, Arrived) -> F + Clone + Send + 'static,
@@ -193,7 +194,7 @@ where
     arrivals
 }
 
-/// Runs every `threads`-th client, until nobody listens any more.
+/// Runs every `threads`-th client until the receiver is dropped.
 fn run_thread<L, F>(
     thread: usize,
     plan: &Plan,
@@ -215,7 +216,7 @@ fn run_thread<L, F>(
             ..Config::default()
         };
         let mine: Vec<usize> = (thread..plan.clients).step_by(plan.threads()).collect();
-        // At first they come one after the other: the storm is what follows.
+        // The initial connections are paced. Only the reconnections are a storm.
         let turns = Arc::new(Semaphore::new(ATTACHING));
         for together in mine.chunks(CLIENTS_PER_SOCKET) {
             let shared = || Endpoint::client().map(Sockets::Shared);
@@ -241,7 +242,7 @@ fn run_thread<L, F>(
         Err(error) => Err(error.to_string()),
     };
     if let Err(why) = result {
-        // Nobody listens any more: it is over.
+        // If the receiver is gone, the benchmark is over.
         let _ = arrived.send(Err(why));
     }
 }
@@ -261,7 +262,7 @@ async fn run_client(begin: Begin, arrived: Arrived) {
                 place = attached.server.to_string();
                 let (server, at, outage) = (place.clone(), Instant::now(), attached.outage);
                 let arrival = Arrival { client, server, at, outage };
-                // At first it has arrived once its room is open.
+                // The first arrival is reported only once the room is open.
                 if !opened {
                     continue;
                 }

@@ -1,13 +1,13 @@
-//! Counting: latencies by the thousand, and which numbers of a sender were seen.
+//! A latency histogram, and the set of sequence numbers received from a sender.
 
 use std::collections::BTreeSet;
 
-/// Values below this have a bucket each.
+/// Each value below this has its own bucket.
 const EXACT: u64 = 64;
-/// Buckets of each doubling above: a value is known to 3 %.
+/// Buckets per doubling above `EXACT`, which gives a precision of 3%.
 const STEPS: u32 = 32;
 
-/// How often each latency occurred, in microseconds.
+/// A histogram of latencies in microseconds.
 #[derive(Clone, Debug, Default)]
 pub struct Histogram {
     counts: Vec<u64>,
@@ -47,7 +47,7 @@ impl Histogram {
         self.max
     }
 
-    /// The value that so many of a thousand do not exceed (within a bucket).
+    /// The quantile given in thousandths, accurate to one bucket.
     pub fn permille(&self, permille: u64) -> u64 {
         let rank = (self.total * permille).div_ceil(1000).max(1);
         let mut below = 0;
@@ -83,7 +83,7 @@ fn top_of(bucket: usize) -> u64 {
     ((u64::from(STEPS) + step + 1) << (doubling + 1)) - 1
 }
 
-/// Which numbers, from 0, were seen. Mostly they come in order.
+/// A set of sequence numbers from 0, optimized for mostly in-order arrival.
 #[derive(Clone, Debug, Default)]
 pub struct Numbers {
     next: u64,
@@ -91,7 +91,7 @@ pub struct Numbers {
 }
 
 impl Numbers {
-    /// Notes a number; tells whether it is new.
+    /// Records a number and returns whether it is new.
     pub fn see(&mut self, number: u64) -> bool {
         if number < self.next || self.ahead.contains(&number) {
             return false;

@@ -1,4 +1,4 @@
-//! How the clients that are measured come to the servers.
+//! How benchmark clients connect to the servers.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use super::web;
 use crate::Trouble;
 
-/// Open files of this process besides those of its clients.
+/// The files that this process needs besides those of its clients.
 const OTHER_FILES: u64 = 256;
 
 /// By which door of a server.
@@ -24,7 +24,7 @@ pub enum Through {
 }
 
 impl Through {
-    /// As `--through` takes it.
+    /// The value of `--through`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Quic => "quic",
@@ -32,7 +32,7 @@ impl Through {
         }
     }
 
-    /// What a client takes in the place of its sockets.
+    /// The custom transport that replaces the client's sockets, if any.
     pub fn door(self) -> Option<Door> {
         match self {
             Self::Quic => None,
@@ -40,7 +40,8 @@ impl Through {
         }
     }
 
-    /// The times of such a client. A page hears less of its server, so it waits longer.
+    /// The client's timeouts. The web app gets fewer signs of life from its server, so it waits
+    /// longer.
     pub fn timing(self, patience: Duration) -> Timing {
         let timing = Timing { patience, ..Timing::default() };
         let ms = Duration::from_millis;
@@ -51,17 +52,17 @@ impl Through {
     }
 }
 
-/// What a client needs to come to any server.
+/// Everything a client needs to connect to any server.
 #[derive(Clone)]
 pub struct Way {
     pub sockets: Sockets,
     pub trust: Trust,
-    /// Taken in the place of the sockets.
+    /// A custom transport, used instead of the sockets.
     pub door: Option<Door>,
 }
 
 impl Way {
-    /// Sends a client there. To be called inside a runtime.
+    /// Creates a driver for a client. Must be called inside a runtime.
     pub fn drive<M: Machine>(&self, machine: M) -> Driver<M> {
         let driver = Driver::of(machine, self.sockets.clone(), self.trust.clone());
         match &self.door {
@@ -71,8 +72,8 @@ impl Way {
     }
 }
 
-/// Has the system let this process open files for so many clients: it gives a program 1,024 if nobody asks for more.
-/// Each client may need one for the lock of its account, too.
+/// Raises the limit on open files, 1,024 by default, to fit this many clients. Each client may need
+/// a second file for its account's lock.
 pub fn allow_files(clients: usize, through: Through) -> Result<(), Trouble> {
     let clients = u64::try_from(clients).unwrap_or(u64::MAX);
     let (now, most) = getrlimit(Resource::RLIMIT_NOFILE)?;

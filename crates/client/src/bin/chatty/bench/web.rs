@@ -1,5 +1,6 @@
-//! The door of pages, for clients that are measured there: a WebSocket whose messages, put together, are the bytes
-//! that a program sends and hears over QUIC. `crates/page/web/src/doors.ts` opens the same.
+//! The web app's transport, for benchmark clients: a WebSocket whose concatenated messages are the
+//! same bytes that a native client exchanges over QUIC. `crates/page/web/src/doors.ts` opens the
+//! same connection.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -19,22 +20,22 @@ use tokio_tungstenite::tungstenite::{Error, Message};
 
 use crate::Trouble;
 
-/// Sockets that are opened at the same time. A server turns an address away that has 512 connections which are no
-/// session yet; people have addresses of their own.
+/// Limits how many sockets are opened concurrently. A server rejects an address with 512
+/// connections that have no session yet. Real users have separate addresses.
 static OPENING: Semaphore = Semaphore::const_new(256);
-/// Read at once. Each socket has this much.
+/// The read buffer size of each socket.
 const READ_BYTES: usize = 4 << 10;
-/// The longest head of an answer, in bytes.
+/// The maximum size of a response head, in bytes.
 const HEAD_BYTES_MAX: usize = 16 << 10;
-/// Where the head of an answer ends.
+/// The end of a response head.
 const END: &[u8] = b"\r\n\r\n";
 
-/// The door of pages. They come from that address of this machine, or from the usual one.
+/// The WebSocket transport. It connects from the given local address, or from the default one.
 pub fn door(from: Option<Ipv4Addr>) -> Door {
     Arc::new(move |addr| -> Opening { Box::pin(enter(addr, from)) })
 }
 
-/// Whether one of these servers lets pages in.
+/// Checks that at least one of these servers accepts web clients.
 pub async fn look(addrs: &[String]) -> Result<(), Trouble> {
     let mut whys = Vec::new();
     for addr in addrs {
@@ -83,7 +84,7 @@ async fn open(addr: &str, from: Option<Ipv4Addr>) -> io::Result<Page> {
     Ok(Page { socket, left: Bytes::new() })
 }
 
-/// The head of an answer, and what has come behind it.
+/// Returns the response head and any bytes that followed it.
 async fn read_head(stream: &mut TcpStream) -> io::Result<(Vec<u8>, Vec<u8>)> {
     let mut come = Vec::with_capacity(READ_BYTES);
     loop {
@@ -97,10 +98,10 @@ async fn read_head(stream: &mut TcpStream) -> io::Result<(Vec<u8>, Vec<u8>)> {
     }
 }
 
-/// An open page's stream of frames.
+/// A WebSocket as a byte stream.
 struct Page {
     socket: WebSocketStream<TcpStream>,
-    /// Of the last message.
+    /// The unread part of the last message.
     left: Bytes,
 }
 
@@ -128,7 +129,7 @@ impl AsyncRead for Page {
     }
 }
 
-/// Each write is a message.
+/// Each write becomes one message.
 impl AsyncWrite for Page {
     fn poll_write(
         mut self: Pin<&mut Self>,
@@ -164,7 +165,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_is_said_and_heard_is_one_stream_whatever_the_messages() {
+    async fn messages_form_one_byte_stream() {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let addr = listener.local_addr().unwrap().to_string();
         let server = async {

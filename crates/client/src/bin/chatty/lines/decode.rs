@@ -1,19 +1,19 @@
-//! Text as UTF-8, whatever encoding the mark at its beginning names.
+//! Converts text to UTF-8 from the encoding that its byte order mark (BOM) indicates.
 
 const UTF8: &[u8] = b"\xef\xbb\xbf";
 const UTF16_LE: &[u8] = b"\xff\xfe";
 const UTF16_BE: &[u8] = b"\xfe\xff";
 
-/// Stands for what is no character. No UTF-8 has this byte, so its line is refused as a text.
+/// Replaces an invalid character. This byte never occurs in UTF-8, so its line is rejected.
 const NO_TEXT: u8 = 0xff;
 
-/// Turns bytes into UTF-8 as they come. Whatever has no mark of UTF-16 passes as it is, unchecked.
+/// An incremental converter to UTF-8. Input without a UTF-16 BOM passes through unchecked.
 #[derive(Debug, Default)]
 pub struct Decoder(Encoding);
 
 #[derive(Debug)]
 enum Encoding {
-    /// Not known yet: the first bytes, while they may become a mark.
+    /// Not known yet. Holds the first bytes while they could still be a BOM.
     Open(Vec<u8>),
     Utf8,
     Utf16(Utf16),
@@ -26,7 +26,7 @@ impl Default for Encoding {
 }
 
 impl Decoder {
-    /// Appends what these bytes say.
+    /// Decodes these bytes and appends the result.
     pub fn push(&mut self, bytes: &[u8], to: &mut Vec<u8>) {
         match &mut self.0 {
             Encoding::Utf8 => to.extend_from_slice(bytes),
@@ -55,7 +55,7 @@ impl Decoder {
         self.push(rest, to);
     }
 
-    /// Appends what is left when no more bytes come.
+    /// Appends whatever remains at the end of the input.
     pub fn finish(&mut self, to: &mut Vec<u8>) {
         match &mut self.0 {
             Encoding::Open(first) => to.append(first),
@@ -65,7 +65,7 @@ impl Decoder {
     }
 }
 
-/// Whether these bytes are the beginning of a mark and not all of it.
+/// Whether these bytes are a proper prefix of the BOM.
 fn is_begun(mark: &[u8], bytes: &[u8]) -> bool {
     bytes.len() < mark.len() && mark.starts_with(bytes)
 }
@@ -73,9 +73,9 @@ fn is_begun(mark: &[u8], bytes: &[u8]) -> bool {
 #[derive(Debug)]
 struct Utf16 {
     unit: fn([u8; 2]) -> u16,
-    /// The first byte of a unit.
+    /// The first byte of a code unit.
     half: Option<u8>,
-    /// The first unit of a character that has two.
+    /// A pending high surrogate.
     high: Option<u16>,
 }
 
@@ -97,7 +97,7 @@ impl Utf16 {
         }
         for decoded in char::decode_utf16(high.into_iter().chain([unit])) {
             match decoded {
-                // UTF-32 begins with the same mark, and half of it is zeroes.
+                // UTF-32 starts with the same BOM, and half of its units are zero.
                 Ok('\0') | Err(_) => to.push(NO_TEXT),
                 Ok(c) => to.extend_from_slice(c.encode_utf8(&mut [0; 4]).as_bytes()),
             }

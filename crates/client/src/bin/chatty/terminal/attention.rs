@@ -1,6 +1,6 @@
-//! Whether anybody looks at the terminal. Many tell when their window comes in front and goes. Others do not, tmux
-//! among them unless it is set to: there a screen goes on being drawn when everybody has left. So they count as left
-//! alone when nothing was pressed for a while.
+//! Tracks whether the user is looking at the terminal. Many terminals report focus changes. Others
+//! don't, including tmux by default, which keeps drawing after everyone has detached. Those count
+//! as unattended after a period without input.
 
 use std::time::{Duration, Instant};
 
@@ -8,31 +8,31 @@ use crossterm::event::Event;
 
 use super::notify::Focus;
 
-/// Time without a key after which nobody looks, if the terminal does not tell.
+/// The idle time after which a terminal that doesn't report focus counts as unattended.
 pub const ALONE_AFTER: Duration = Duration::from_secs(5 * 60);
 
-/// See the module. Each answer is what has changed, if anything has.
+/// Tracks the terminal's focus. Its methods return the new focus if it has changed.
 #[derive(Debug)]
 pub struct Attention {
     focus: Focus,
-    /// Whether the terminal tells.
+    /// Whether the terminal reports focus changes.
     is_told: bool,
-    /// When something was done last.
+    /// The time of the last input.
     done_at: Instant,
 }
 
 impl Attention {
-    /// Somebody has just begun.
+    /// Starts with the user present.
     pub const fn new(now: Instant) -> Self {
         Self { focus: Focus::Here, is_told: false, done_at: now }
     }
 
-    /// Something was read from the terminal.
+    /// Handles an event from the terminal.
     pub fn on_event(&mut self, now: Instant, event: &Event) -> Option<Focus> {
         self.is_told |= matches!(event, Event::FocusGained | Event::FocusLost);
         let focus = match event {
             Event::FocusLost => Focus::Elsewhere,
-            // The wheel can turn in a window that is not in front.
+            // An unfocused window can still receive wheel events.
             Event::Mouse(_) | Event::Resize(..) if self.is_told => self.focus,
             _ => Focus::Here,
         };
@@ -40,7 +40,7 @@ impl Attention {
         self.turn(focus)
     }
 
-    /// Time has passed.
+    /// Checks the idle timeout.
     pub fn on_time(&mut self, now: Instant) -> Option<Focus> {
         let is_alone = !self.is_told && now.duration_since(self.done_at) >= ALONE_AFTER;
         if is_alone { self.turn(Focus::Elsewhere) } else { None }
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_that_does_not_tell_is_left_alone_until_the_next_key() {
+    fn terminal_without_focus_events_goes_idle_until_next_key() {
         let now = Instant::now();
         let mut attention = Attention::new(now);
         assert_eq!(attention.on_time(now + ALONE_AFTER / 2), None);
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_that_tells_is_believed() {
+    fn focus_events_override_idle_timeout() {
         let now = Instant::now();
         let mut attention = Attention::new(now);
         assert_eq!(attention.on_event(now, &Event::FocusGained), None);

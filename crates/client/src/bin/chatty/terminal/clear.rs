@@ -1,8 +1,8 @@
-//! A clean screen, as `/clear` makes it: what stood there is hidden until somebody looks back, and nothing is gone.
+//! `/clear`: hides the current messages until the user scrolls back. Nothing is deleted.
 
 use chatty_view::{ConversationId, EntryId, HistoryState, Snapshot};
 
-/// Up to which line a conversation is hidden.
+/// The entry up to which a conversation is hidden.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cleared {
     conv: ConversationId,
@@ -10,18 +10,18 @@ pub struct Cleared {
 }
 
 impl Cleared {
-    /// All that stands in the conversation in front.
+    /// Covers everything in the active conversation.
     pub fn of(screen: &Snapshot) -> Option<Self> {
         let front = screen.active.as_ref()?;
         Some(Self { conv: front.id, last: front.entries.last()?.id })
     }
 
-    /// Whether it is the conversation in front that is hidden.
+    /// Whether the cleared conversation is the active one.
     pub fn is_front(&self, screen: &Snapshot) -> bool {
         screen.active.as_ref().is_some_and(|front| front.id == self.conv)
     }
 
-    /// Leaves what came since.
+    /// Removes the hidden entries from a snapshot, leaving those that arrived since.
     pub fn hide(&self, screen: &mut Snapshot) {
         if !self.is_front(screen) {
             return;

@@ -1,28 +1,29 @@
-//! Tab: the word before the cursor becomes the first name that it may mean, and with each Tab more the next one.
+//! Tab completion: replaces the word before the cursor with the first candidate, and with the next
+//! one on each further Tab.
 
 use super::editor::Editor;
 
-/// Which way one goes through the names.
+/// The direction in which to cycle through the candidates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// To the next one.
+    /// Forwards.
     Next,
-    /// To the one before.
+    /// Backwards.
     Previous,
 }
 
-/// What a word may become, while one of it stands in the box.
+/// The candidates for a word, while one of them is in the composer.
 #[derive(Debug)]
 pub struct Completion {
     found: Vec<String>,
     at: usize,
-    /// Where the word begins, in bytes.
+    /// The byte offset of the word.
     from: usize,
-    /// What stands behind it.
+    /// The text appended after the candidate.
     end: &'static str,
 }
 
-/// Carries out a Tab. Gives what the next one goes on with.
+/// Handles a Tab. Returns the state for the next one.
 pub fn complete(
     last: Option<Completion>,
     turn: Turn,
@@ -40,14 +41,14 @@ pub fn complete(
 impl Completion {
     fn of(editor: &Editor, found: Vec<String>) -> Option<Self> {
         let word = editor.word();
-        // Whoever is spoken to at the beginning of a line.
+        // A name at the start of a message addresses that user.
         let is_spoken_to = editor.is_first_word() && !word.starts_with(['/', '#', '@']);
         let end = if is_spoken_to { ": " } else { " " };
         let from = editor.before().len() - word.len();
         (!found.is_empty()).then_some(Self { found, at: 0, from, end })
     }
 
-    /// Whether it stands before the cursor, and nothing was typed behind it.
+    /// Whether the current candidate is directly before the cursor.
     fn is_in(&self, editor: &Editor) -> bool {
         editor.before().get(self.from..) == Some(self.text().as_str())
     }
@@ -72,7 +73,7 @@ impl Completion {
 mod tests {
     use super::*;
 
-    /// What stands in the box after each Tab.
+    /// The composer's text after each Tab.
     fn tabs(typed: &str, found: &[&str], turns: &[Turn]) -> Vec<String> {
         let (mut editor, mut last) = (Editor::default(), None);
         editor.insert(typed);
@@ -85,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn each_tab_more_puts_the_next_name_there_and_shift_the_one_before() {
+    fn tab_cycles_forwards_and_shift_tab_backwards() {
         let names = ["Tom", "tea_lady", "Tim"];
         let turns = [Turn::Next, Turn::Next, Turn::Next, Turn::Next, Turn::Previous];
         let texts = ["Tom: ", "tea_lady: ", "Tim: ", "Tom: ", "Tim: "];
@@ -94,13 +95,13 @@ mod tests {
     }
 
     #[test]
-    fn a_command_has_a_blank_behind_it_and_what_is_nothing_stays() {
+    fn command_gets_trailing_space_and_unknown_word_stays() {
         assert_eq!(tabs("/jo", &["/join"], &[Turn::Next; 2]), ["/join ", "/join "]);
         assert_eq!(tabs("xy", &[], &[Turn::Next]), ["xy"]);
     }
 
     #[test]
-    fn whatever_is_typed_behind_a_name_begins_anew() {
+    fn typing_after_completion_starts_a_new_one() {
         let mut editor = Editor::default();
         editor.insert("t");
         let last = complete(None, Turn::Next, &mut editor, |_| vec!["Tom".into(), "Tim".into()]);

@@ -1,4 +1,4 @@
-//! The people of a room: who is here, who is away and since when, and who may put others out.
+//! A room's member list: who is online, who is away and for how long, and who is a moderator.
 
 use chatty_view::{Member, MemberList, Presence, Role};
 use ratatui::layout::Rect;
@@ -7,10 +7,10 @@ use super::draw::sheet::Sheet;
 use super::own::{Hit, lasting};
 use super::wrap::columns;
 
-/// Shortest time that is told: seconds would only flicker.
+/// The shortest duration shown. Seconds would flicker.
 const MINUTE_MS: u64 = 60_000;
 
-/// Draws as many of them as there are rows for, and how many more there are.
+/// Draws as many members as fit, and the number of the rest.
 pub fn draw(sheet: &mut Sheet<'_>, area: Rect, crowd: &MemberList, me: &str, clock_ms: u64) {
     let soft = sheet.theme.soft;
     let (mut y, mut above) = (area.y, None);

@@ -1,7 +1,7 @@
-//! Draws the whole screen from what the view shows. Nothing is kept from one drawing to the next.
+//! Draws the whole screen from a snapshot of the view. No state is kept between frames.
 //!
-//! The list, the lines and the people stand side by side. In a narrow window the people go first, then the list;
-//! both can be had by keys.
+//! The conversation list, the timeline and the member list are side by side. A narrow window drops
+//! the member list first, then the conversation list. Both remain available by keyboard.
 
 pub mod sheet;
 
@@ -17,17 +17,17 @@ use super::own::{Drawn, New, Own, Sides};
 use super::theme::Theme;
 use super::{crowd, foot, head, help, lines, list};
 
-/// From this many columns on, the people of the room are shown.
+/// The minimum width at which the member list is shown.
 const CROWD_FROM: u16 = 90;
-/// From this many columns on, the list is shown.
+/// The minimum width at which the conversation list is shown.
 const LIST_FROM: u16 = 60;
-/// In less than this nothing can be read.
+/// The smallest readable window.
 const LEAST: (u16, u16) = (20, 5);
-/// From so many rows on there is a help line, and from so many there is air between the parts.
+/// The minimum heights for the hint line and for padding between the parts.
 const HELP_FROM: u16 = 8;
 const AIR_FROM: u16 = 12;
 
-/// Draws a screen, and tells where things stand on it.
+/// Draws a frame and returns its layout.
 pub fn draw(
     area: Rect,
     buffer: &mut Buffer,
@@ -55,18 +55,19 @@ pub fn draw(
     sheet.drawn
 }
 
-/// The columns that a text in the box can take. One more is for a cursor behind a full row.
+/// The width available for text in the composer. One more column is reserved for the cursor after a
+/// full row.
 pub fn box_width(area: Rect, screen: &Snapshot, sides: Sides) -> u16 {
     Columns::of(area, screen, sides).middle.width.saturating_sub(2).max(1)
 }
 
-/// What stands side by side.
+/// The horizontal layout.
 struct Columns {
-    /// Columns of the list; 0: it is hidden.
+    /// The width of the conversation list, or 0 if it is hidden.
     list: u16,
-    /// Columns of the people; 0: they are hidden.
+    /// The width of the member list, or 0 if it is hidden.
     crowd: u16,
-    /// What is between, without the blanks at its edges.
+    /// The area between them, without its margins.
     middle: Rect,
 }
 
@@ -84,18 +85,18 @@ impl Columns {
         columns
     }
 
-    /// Columns from the line beside the people to the right edge.
+    /// The width from the member list's separator to the right edge.
     fn beside_crowd(&self) -> u16 {
         if self.crowd > 0 { self.crowd + 3 } else { 0 }
     }
 
-    /// Whether the list is seen, or the head must tell what matters of it.
+    /// Whether the conversation list is visible. If not, the header summarizes it.
     fn list_shows(&self) -> head::List {
         if self.list > 0 { head::List::Seen } else { head::List::Hidden }
     }
 }
 
-/// Draws the cluster, the list and the people.
+/// Draws the cluster's status, the conversation list and the member list.
 fn draw_sides(
     sheet: &mut Sheet<'_>,
     area: Rect,
@@ -122,7 +123,7 @@ fn draw_sides(
     }
 }
 
-/// Draws head, lines and box, one below the other.
+/// Draws the header, the timeline and the composer, from top to bottom.
 fn draw_middle(
     sheet: &mut Sheet<'_>,
     area: Rect,
@@ -170,7 +171,7 @@ fn draw_middle(
     draw_jump(sheet, area, bottom, own);
 }
 
-/// Draws the list to jump from, if it is open, over what stands between head and box.
+/// Draws the quick switcher, if it is open, over the area between the header and the composer.
 fn draw_jump(sheet: &mut Sheet<'_>, area: Rect, bottom: u16, own: &Own<'_>) {
     if let Some(jump) = own.jump {
         let y = area.y + 1;

@@ -1,12 +1,13 @@
-//! The box being typed in: keys and pastes in, a text of one or more lines out. No terminal in here.
+//! The composer's text editor. It turns keys and pastes into a multi-line text and does no terminal
+//! I/O.
 //!
-//! The text is one string, and the cursor a place in it. Every step goes over a whole sign as a person
-//! sees it (a grapheme cluster): an emoji with its skin colour, a letter with its accents. What a key
-//! costs depends on what is near the cursor, not on how long the text is.
+//! The text is one string and the cursor is an offset into it. Movement is by grapheme cluster,
+//! such as an emoji with its skin tone or a letter with its accents. The cost of a key depends on
+//! the text near the cursor, not on the total length.
 //!
-//! Which key does what is decided here, what that makes of the text in `changes.rs`, and how it looks in `rows.rs`.
+//! Key bindings are here, text changes in `changes.rs`, and layout in `rows.rs`.
 //!
-//! A password is shown as dots, and nothing of its line can be brought back: no undo, no Ctrl-Y, no Up.
+//! A password is shown as dots, and its line cannot be recovered by undo, Ctrl-Y or Up.
 
 mod changes;
 mod rows;
@@ -25,59 +26,58 @@ use changes::{Change, clean};
 /// What a key did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edited {
-    /// The text is another one.
+    /// The text changed.
     Text,
-    /// At most the cursor stands elsewhere.
+    /// At most the cursor moved.
     Cursor,
     /// The editor does not know this key.
     Nothing,
 }
 
-/// What the key before did, where the next one goes on with it.
+/// What the previous key did, if that affects the next one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Last {
     #[default]
     Other,
-    /// It typed: the next sign is undone together with it.
+    /// It typed a character. The next one joins the same undo step.
     Typed,
-    /// It cut: what is cut next belongs to it.
+    /// It cut text. The next cut is added to it.
     Cut,
-    /// It went up or down, from this column.
+    /// It moved up or down, starting from this column.
     Row(usize),
 }
 
-/// See the module.
+/// The state of the composer.
 #[derive(Debug, Default)]
 pub struct Editor {
     text: String,
     /// In bytes.
     cursor: usize,
-    /// From here on the text is a password.
+    /// The offset at which a password starts.
     password: Option<usize>,
-    /// What was said, oldest first.
+    /// The submitted texts, oldest first.
     history: VecDeque<String>,
-    /// Which text of the history is in the box; beyond the last: a new one.
+    /// The index of the history entry being edited. One past the end means a new text.
     at: usize,
-    /// The new text, while an older one is in the box.
+    /// The new text, while an older one is being edited.
     draft: String,
     changes: VecDeque<Change>,
-    /// What Ctrl-Y puts in.
+    /// The text that Ctrl-Y inserts.
     cut: String,
     last: Last,
     /// Counts changes of the text.
     edits: u64,
-    /// Columns and rows of the last view: Up, Down and the mouse go by what is seen.
+    /// The columns and rows of the last view. Up, Down and the mouse follow the visible layout.
     size: Cell<(usize, usize)>,
 }
 
 impl Editor {
-    /// What is in the box.
+    /// The current text.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// Puts another text into the box, for another conversation: nothing of the old one can be undone
-    /// into it.
+    /// Replaces the text, for another conversation. The undo history is cleared.
     pub fn set(&mut self, text: &str) {
         self.keep_draft();
         self.text = clean(text);
@@ -89,7 +89,7 @@ impl Editor {
         self.edits += 1;
     }
 
-    /// Empties the box. What was in it is the newest text of the history.
+    /// Clears the text and adds it to the history.
     pub fn finish(&mut self) {
         self.keep_draft();
         let text = std::mem::take(&mut self.text);
@@ -97,23 +97,23 @@ impl Editor {
         self.set("");
     }
 
-    /// Puts text in at the cursor.
+    /// Inserts text at the cursor.
     pub fn insert(&mut self, text: &str) {
         self.put_from(self.cursor, text);
     }
 
-    /// Puts text in the place of all from there to the cursor.
+    /// Replaces the text from `from` to the cursor.
     pub fn put_from(&mut self, from: usize, text: &str) {
         self.last = Last::Other;
         self.replace(from, self.cursor, &clean(text));
     }
 
-    /// All that stands before the cursor.
+    /// The text before the cursor.
     pub fn before(&self) -> &str {
         self.piece(0, self.cursor)
     }
 
-    /// The word that ends at the cursor; empty after a blank.
+    /// The word that ends at the cursor. It is empty after a space.
     pub fn word(&self) -> &str {
         self.piece(0, self.cursor).rsplit(char::is_whitespace).next().unwrap_or_default()
     }
@@ -128,7 +128,7 @@ impl Editor {
         self.cursor == self.text.len()
     }
 
-    /// Carries out a key. Enter makes a new line: saying the text is not the editor's business.
+    /// Handles a key. Enter inserts a line break: sending is up to the caller.
     pub fn key(&mut self, key: KeyEvent) -> Edited {
         let edits = self.edits;
         let last = std::mem::take(&mut self.last);
@@ -160,7 +160,7 @@ impl Editor {
             (KeyCode::Char('d'), _, true) | (KeyCode::Delete, ..) => {
                 self.cut(last, here, self.word_right());
             }
-            // At the end of a line, the line break.
+            // At the end of a line, this cuts the line break.
             (KeyCode::Char('k'), true, _) => {
                 self.cut(last, here, self.line_end().max(self.right()));
             }

@@ -1,4 +1,4 @@
-//! The last rows: the box, and the keys that matter for what is in front.
+//! The bottom rows: the composer and the key hints for the current state.
 
 use chatty_view::{ActiveConversation, DeliveryState, Member, Presence, Snapshot};
 use ratatui::layout::{Position, Rect};
@@ -9,18 +9,18 @@ use super::keys::Leaving;
 use super::own::{Boxed, Focus, Hit, New, Own, Sides};
 use super::wrap::{columns, rule};
 
-/// Most rows of the box. What is longer scrolls in it.
+/// The maximum height of the composer. Longer text scrolls.
 const ROWS_MAX: u16 = 8;
-/// Blanks between two keys of the help.
+/// The space between two hints.
 const GAP: &str = "   ";
 
-/// How many rows the box takes in a window of this height.
+/// The composer's height in a window of this height.
 pub fn rows(boxed: &Boxed, height: u16) -> u16 {
     let written = u16::try_from(boxed.rows.len()).unwrap_or(u16::MAX);
     written.clamp(1, ROWS_MAX.min(height / 3).max(1))
 }
 
-/// Draws the box. When it has more rows than are seen, the cursor's stands in the middle.
+/// Draws the composer. If not all its rows fit, the cursor's row is centred.
 pub fn draw_box(
     sheet: &mut Sheet<'_>,
     area: Rect,
@@ -51,7 +51,7 @@ pub fn draw_box(
     sheet.drawn.cursor = Some(Position::new(area.x + 1 + column.min(room - 1), area.y + below));
 }
 
-/// Draws that there are newer lines below those that are seen: the way back to them.
+/// Draws the clickable indicator that there are newer messages below.
 pub fn draw_newer(sheet: &mut Sheet<'_>, row: Rect, newer: usize) {
     let text = if newer > 0 { format!("{newer} more below") } else { "more below".to_owned() };
     let line = rule(&text, row.width);
@@ -59,7 +59,7 @@ pub fn draw_newer(sheet: &mut Sheet<'_>, row: Rect, newer: usize) {
     sheet.drawn.hits.push((row, Hit::Newest));
 }
 
-/// Draws as many of the keys as fit, the most useful first.
+/// Draws as many key hints as fit, the most useful first.
 pub fn draw_help(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot, own: &Own<'_>) {
     let mut line = String::new();
     for key in keys(screen, own, sheet.drawn.new) {
@@ -99,7 +99,7 @@ fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
         .any(|entry| !entry.is_active && (entry.unread > 0 || entry.mentions > 0));
     let mut keys = vec!["Ctrl-K jump"];
     if front.is_some_and(|front| is_away(front, &screen.me)) {
-        // Whoever has forgotten it would stay away for ever.
+        // Without a reminder, a user could stay marked as away forever.
         keys.insert(0, "You are away: /back");
     }
     if is_back {
@@ -115,7 +115,7 @@ fn keys(screen: &Snapshot, own: &Own<'_>, new: New) -> Vec<&'static str> {
     keys
 }
 
-/// Whether I am away by my own word, as everybody in the room sees it.
+/// Whether the user has set themselves away, according to the room's member list.
 fn is_away(front: &ActiveConversation, me: &str) -> bool {
     let is_me = |person: &&Member| person.nick == me;
     let found = front.members.people.iter().find(is_me);

@@ -1,45 +1,46 @@
-//! Whether the terminal's ground is dark or light. Few tell it in the environment; most answer when they are asked.
+//! Detects whether the terminal's background is dark or light. Few terminals put that in the
+//! environment, but most answer a query.
 //!
-//! The answer comes among the keys, and whenever it likes: over a slow line long after the question. So all that is
-//! read passes through here, and what belongs to the answer is no key.
+//! The response arrives among the key events at any time, on a slow connection long after the
+//! query. So all input passes through this filter, which removes the response.
 
 use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 
-/// Asks for the colour of the ground. Who does not know this passes over it.
+/// Queries the background colour (OSC 11). Terminals that don't support it ignore it.
 pub const QUESTION: &str = "\x1b]11;?\x1b\\";
-/// How an answer begins, behind its escape. Nobody types this after Alt-].
+/// The start of a response, after its escape. Nobody types this after Alt-].
 const BEGINS: &str = "]11;";
-/// The longest answer, in characters.
+/// The maximum length of a response, in characters.
 const ANSWER_MAX: usize = 40;
 
-/// What stands behind the text.
+/// The brightness of the terminal's background.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Ground {
-    /// Light text is seen well.
+    /// Light text is readable.
     Dark,
-    /// Dark text is.
+    /// Dark text is readable.
     Light,
 }
 
-/// What was heard.
+/// The output of the filter.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Heard {
-    /// What the person did; nothing while an answer comes.
+    /// User input. It is empty while a response is arriving.
     Events(Vec<Event>),
-    /// The answer.
+    /// The terminal's response.
     Ground(Ground),
 }
 
-/// Tells answers from keys.
+/// Separates the response from key events.
 #[derive(Debug, Default)]
 pub struct Listener {
-    /// What may be an answer, as text and as it came.
+    /// A possible partial response, as text and as the original events.
     text: String,
     held: Vec<Event>,
 }
 
 impl Listener {
-    /// Takes in what was read.
+    /// Filters one event from the terminal.
     pub fn hear(&mut self, event: Event) -> Heard {
         let Some(sign) = Sign::of(&event) else { return self.release(event) };
         match sign {
@@ -59,7 +60,7 @@ impl Listener {
         Heard::Events(vec![])
     }
 
-    /// It was no answer: all that was held back is keys.
+    /// Releases the held events as keys, because they were not a response.
     fn release(&mut self, event: Event) -> Heard {
         let Self { mut held, .. } = std::mem::take(self);
         held.push(event);
@@ -67,7 +68,7 @@ impl Listener {
     }
 }
 
-/// What a key may be in an answer.
+/// The role that a key could have in a response.
 enum Sign {
     Begin,
     Letter(char),
@@ -81,7 +82,7 @@ impl Sign {
         };
         let (alt, control) = (KeyModifiers::ALT, KeyModifiers::CONTROL);
         match c {
-            // An escape before a letter reads like Alt, and a bell like Ctrl-G.
+            // crossterm reports an escape before a letter as Alt, and a bell as Ctrl-G.
             ']' if *modifiers == alt => Some(Self::Begin),
             '\\' if *modifiers == alt => Some(Self::End),
             'g' if *modifiers == control => Some(Self::End),
@@ -91,7 +92,7 @@ impl Sign {
     }
 }
 
-/// Reads `]11;rgb:RRRR/GGGG/BBBB`, each colour with one to four hexadecimal digits.
+/// Parses `]11;rgb:RRRR/GGGG/BBBB`, where each channel has one to four hexadecimal digits.
 fn ground(answer: &str) -> Option<Ground> {
     let (_, colours) = answer.split_once(':')?;
     let shares = colours.split('/').map(|colour| {
@@ -100,7 +101,7 @@ fn ground(answer: &str) -> Option<Ground> {
     });
     let shares: Vec<u32> = shares.collect::<Option<_>>()?;
     let [red, green, blue, ..] = shares.as_slice() else { return None };
-    // How bright the eye finds them, in thousandths.
+    // The perceived brightness, in thousandths.
     let light = (red * 213 + green * 715 + blue * 72) / 1000;
     Some(if light > 500 { Ground::Light } else { Ground::Dark })
 }
@@ -113,7 +114,7 @@ mod tests {
         Event::Key(KeyEvent::new(KeyCode::Char(c), modifiers))
     }
 
-    /// What crossterm makes of a text that a terminal sends.
+    /// The events that crossterm produces for this terminal input.
     fn keys(sent: &str) -> Vec<Event> {
         let (mut keys, mut modifiers) = (vec![], KeyModifiers::NONE);
         for c in sent.chars() {
@@ -126,7 +127,7 @@ mod tests {
         keys
     }
 
-    /// What is heard of it: the grounds, and the keys that are left.
+    /// Filters the input. Returns the backgrounds and the remaining keys.
     fn heard(sent: &str) -> (Vec<Ground>, Vec<Event>) {
         let (mut listener, mut grounds, mut left) = (Listener::default(), vec![], vec![]);
         for event in keys(sent) {
@@ -139,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_tells_its_ground_among_the_keys() {
+    fn response_is_extracted_from_key_events() {
         let dark = heard("hi\x1b]11;rgb:1e1e/1e1e/2e2e\x1b\\ you");
         assert_eq!(dark, (vec![Ground::Dark], keys("hi you")));
         let light = heard("\x1b]11;rgba:fd/f6/e3/ff\x07");
@@ -148,9 +149,9 @@ mod tests {
     }
 
     #[test]
-    fn what_only_begins_like_an_answer_is_typed() {
+    fn false_start_of_response_is_released_as_keys() {
         for typed in ["\x1b]1 is one", "\x1b]\x1b]", "]11;rgb:ffff/ffff/ffff", "\x1b\\ \x07"] {
-            // The last key may still be the beginning of an answer.
+            // The last key could still be the start of a response.
             let typed = format!("{typed}.");
             assert_eq!(heard(&typed), (vec![], keys(&typed)), "{typed:?}");
         }

@@ -1,5 +1,5 @@
-//! The first rows: where one is, what it is about, and the cluster. Its servers are signs: filled while they live,
-//! ringed where I am, hollow when they are gone.
+//! The top rows: the active conversation, its topic, and the cluster's status. Each server has an
+//! indicator: filled if it is up, ringed if it is the current one, hollow if it is down.
 
 use chatty_view::{ActiveConversation, ConnectionState, ServerStatus, Snapshot};
 use ratatui::layout::Rect;
@@ -12,10 +12,10 @@ use super::theme::Theme;
 use super::wrap::{Piece, Row, columns, row_columns, rule, wrap};
 use crate::out::count;
 
-/// Time without a server before a person is told. A fail-over mostly takes less.
+/// How long to be disconnected before telling the user. A failover usually takes less.
 const PATIENCE_MS: u64 = 2000;
 
-/// Draws who I am, my server, and the cluster: as much of it as fits.
+/// Draws the user's name, the current server and the cluster's status, as far as they fit.
 pub fn draw_cluster(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot) {
     let theme = sheet.theme;
     let mut signs = signs(&screen.servers, theme);
@@ -31,7 +31,8 @@ pub fn draw_cluster(sheet: &mut Sheet<'_>, row: Rect, screen: &Snapshot) {
     sheet.put(x, row.y, row.right().saturating_sub(x), &signs);
 }
 
-/// A sign for each server, mine first, beside its name. So many that they would fill the row are counted.
+/// An indicator for each server, with the current one first, next to its name. Too many to fit are
+/// shown as a count.
 fn signs(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
     const SIGNS_MAX: usize = 7;
     if servers.len() > SIGNS_MAX {
@@ -55,16 +56,16 @@ fn signs(servers: &[ServerStatus], theme: &Theme) -> Row<'static> {
     row
 }
 
-/// Whether the list of conversations is on the screen.
+/// Whether the conversation list is on the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum List {
-    /// It is.
+    /// It is shown.
     Seen,
-    /// There is no room for it: the head tells who calls elsewhere, and how the cluster is.
+    /// It doesn't fit, so the header shows the mentions elsewhere and the cluster's status.
     Hidden,
 }
 
-/// Draws the name and topic of the conversation in front, and at the right what there is to know.
+/// Draws the active conversation's name and topic, with status notes on the right.
 pub fn draw_front(
     sheet: &mut Sheet<'_>,
     row: Rect,
@@ -92,7 +93,7 @@ pub fn draw_front(
     let mut end = row.right();
     for note in notes.iter().rev() {
         let taken = row_columns(note);
-        // A name tells more than all of this.
+        // The name takes priority over the notes.
         if end.saturating_sub(row.x) < taken + 2 + columns(&front.name).min(row.width / 2) {
             break;
         }
@@ -111,14 +112,15 @@ pub fn draw_front(
     sheet.text(row.x + taken, row.y, room.saturating_sub(taken), &front.topic, theme.soft);
 }
 
-/// Draws that new lines stand above those that are seen: the way to the first of them.
+/// Draws the clickable indicator that there are unread messages above.
 pub fn draw_new_above(sheet: &mut Sheet<'_>, row: Rect) {
     let line = rule("unread messages above, Alt-U to jump", row.width);
     sheet.text(row.x, row.y, row.width, &line, sheet.theme.call);
     sheet.drawn.hits.push((row, Hit::FirstNew));
 }
 
-/// What there is to say while no server answers: since when, what is tried, and why it fails.
+/// The notice shown while no server answers: for how long, which servers are tried, and why they
+/// fail.
 pub fn trouble(screen: &Snapshot, theme: &Theme, width: u16) -> Vec<Row<'static>> {
     let told = match &screen.connection {
         ConnectionState::Connecting { elapsed_ms: for_ms, errors: why }

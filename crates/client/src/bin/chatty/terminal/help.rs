@@ -1,5 +1,5 @@
-//! The help: what one can type in the conversation in front, or what each key does. It lies over the whole window,
-//! for it is wider than the lines of a conversation.
+//! The help screen: the commands of the active conversation, or the key bindings. It covers the
+//! whole window, because it is wider than the timeline.
 
 use chatty_core::event::Rank;
 use chatty_view::grammar::{Said, parse};
@@ -13,45 +13,46 @@ use super::keys::KEYS;
 use super::theme::Theme;
 use super::wrap::{Piece, Row, columns, wrap};
 
-/// What asks for the keys, behind `/help`.
+/// The arguments of `/help` that show the key bindings.
 const KEYS_WORDS: [&str; 3] = ["keys", "key", "keyboard"];
-/// What is no key of this program, and has to be known.
+/// Keys that the terminal handles itself, but that users need to know.
 const BESIDES: [(&str, &str); 2] = [
     ("Shift and mouse", "select text (on a Mac: Option, or Fn)"),
     ("Alt on a Mac", "Option, once your terminal sends it as Meta, or Esc+"),
 ];
-/// Columns between two things on a row.
+/// The gap between two columns.
 const GAP: u16 = 2;
-/// What something does stands beside it if it has this many columns there, otherwise below.
+/// A description is shown beside its entry if it has this many columns there, otherwise below.
 const BESIDE_FROM: u16 = 24;
-/// Rows that one notch of the wheel scrolls, and a page.
+/// The rows scrolled per wheel notch and per page.
 const WHEEL_ROWS: usize = 3;
 const PAGE_ROWS: usize = 15;
 
-/// The open help.
+/// The open help screen.
 #[derive(Debug)]
 pub struct Help {
     told: Vec<Told>,
-    /// The first row that is seen.
+    /// The first visible row.
     pub at: usize,
 }
 
-/// What becomes of the help.
+/// How the help screen responds to an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Then {
-    /// It stays, perhaps at other rows.
+    /// It stays open, and may have scrolled.
     Stays,
-    /// It goes.
+    /// It closes.
     Goes,
-    /// It goes, and what came is for what lies below it.
+    /// It closes, and the event is handled as usual.
     Passes,
-    /// It stays, and what came is for others.
+    /// It stays open, and the event is handled as usual.
     Aside,
 }
 
 impl Help {
-    /// What a typed line asks for; `None`: nothing, or one command, which the view explains. `rank` is what one
-    /// may do in the room in front; without a room `None`.
+    /// The help screen that a typed line requests. Returns `None` if there is none, or if it asks
+    /// about one command, which the view explains. `rank` is the user's role in the active room, or
+    /// `None` without a room.
     pub fn asked(line: &str, rank: Option<Rank>) -> Option<Self> {
         if line.trim() == "/keys" {
             return Some(Self::keys());
@@ -64,14 +65,14 @@ impl Help {
         Some(Self { told: for_some(&about)?, at: 0 })
     }
 
-    /// What can be typed in the conversation in front.
+    /// The commands available in the active conversation.
     pub fn commands(rank: Option<Rank>) -> Self {
         let mut told = here(rank);
         told.push(Told { heading: "", typed: "/help keys".to_owned(), does: "keyboard shortcuts" });
         Self { told, at: 0 }
     }
 
-    /// What each key does.
+    /// The key bindings.
     pub fn keys() -> Self {
         let keys = KEYS.iter().map(|key| (key.keys.join(", "), key.does));
         let keys = keys.chain(BESIDES.map(|(typed, does)| (typed.to_owned(), does)));
@@ -79,7 +80,7 @@ impl Help {
         Self { told: told.collect(), at: 0 }
     }
 
-    /// Takes in what comes while it is open.
+    /// Handles an event while the help is open.
     pub fn on_event(&mut self, event: &Event) -> Then {
         match event {
             Event::Key(KeyEvent { kind: KeyEventKind::Release, .. }) => return Then::Aside,
@@ -112,7 +113,7 @@ impl Help {
         Then::Stays
     }
 
-    /// In rows of so many columns: pieces, and where they begin.
+    /// Lays the help out for this width. Each row has spans with their start columns.
     fn rows(&self, width: u16, theme: &Theme) -> Vec<Vec<(u16, Row<'_>)>> {
         let headings = self.told.iter().map(|told| columns(told.heading)).max();
         let headings = headings.filter(|widest| *widest > 0).map_or(0, |widest| widest + GAP);
@@ -143,7 +144,7 @@ impl Help {
     }
 }
 
-/// Draws the help over all that is there.
+/// Draws the help over everything else.
 pub fn draw(sheet: &mut Sheet<'_>, area: Rect, help: &Help) {
     sheet.clear(area);
     let width = area.width.saturating_sub(2);
@@ -159,7 +160,7 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, help: &Help) {
     let keys = if rows.len() > fits { "Up, Down, PgUp, PgDn more   Esc back" } else { "Esc back" };
     sheet.text(area.x + 1, last, width, keys, sheet.theme.soft);
     sheet.drawn.help_at = at;
-    // Nothing else can be seen or written to.
+    // No messages are visible, and there is no cursor.
     (sheet.drawn.cursor, sheet.drawn.lowest, sheet.drawn.highest) = (None, None, None);
 }
 
@@ -168,14 +169,14 @@ mod tests {
     use super::*;
     use crate::terminal::wrap::row_columns;
 
-    /// The first words of what is told.
+    /// The first word of each entry.
     fn words(help: Option<Help>) -> Vec<String> {
         let told = help.unwrap().told.into_iter();
         told.map(|told| told.typed.split([' ', ',']).next().unwrap().to_owned()).collect()
     }
 
     #[test]
-    fn what_only_some_need_is_asked_for_and_one_command_is_the_views_to_explain() {
+    fn topics_open_help_screen_but_single_commands_do_not() {
         assert!(words(Help::asked("/help ops", None)).contains(&"/ban".to_owned()));
         assert!(words(Help::asked("/help OWNER", None)).contains(&"/suspend".to_owned()));
         for keys in ["/help keys", "/keys "] {
@@ -185,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn all_of_it_is_seen_in_a_small_window_and_no_row_is_wider_than_a_narrow_one() {
+    fn help_fits_small_and_narrow_windows() {
         assert!(Help::commands(Some(Rank::Member)).rows(78, &Theme::PLAIN).len() < 24);
         for help in [Help::commands(Some(Rank::Founder)), Help::keys()] {
             for width in [38, 58, 78, 118] {
@@ -197,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn arrows_move_it_and_a_letter_goes_where_it_belongs() {
+    fn arrows_scroll_and_letters_are_forwarded() {
         let mut help = Help::keys();
         let mut press = |code: KeyCode| (help.on_event(&Event::Key(code.into())), help.at);
         assert_eq!(press(KeyCode::Down), (Then::Stays, 1));

@@ -1,4 +1,4 @@
-//! What comes of what the person does: each key, click and paste.
+//! Dispatches the user's keys, clicks and pastes.
 
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ use super::{Due, GOODBYE, Session, jump, keys, links, mouse, notify, pick, tell,
 use crate::Trouble;
 
 impl Session {
-    /// Takes in what was read from the terminal: mostly what the person did.
+    /// Handles an event from the terminal, usually user input.
     pub(super) fn hear(&mut self, event: Event) -> Result<Due, Trouble> {
         match self.listener.hear(event) {
             Heard::Ground(ground) => {
@@ -49,7 +49,8 @@ impl Session {
                 help::Then::Aside => {}
             }
         }
-        // Somebody was found, or nobody, since this was drawn: what stands in the box now was not to be said.
+        // A user lookup has finished since the last frame and changed the draft, so the user didn't
+        // mean to send this text.
         if self.take_draft() && self.jump.is_none() && is_enter(&event) {
             return Ok(Due::Now);
         }
@@ -65,7 +66,7 @@ impl Session {
         Ok(Due::Now)
     }
 
-    /// What the person wants by it.
+    /// Translates an event into actions.
     fn meant(&mut self, event: Event, screen: &Snapshot) -> Vec<Do> {
         let open = match self.sides {
             _ if self.jump.is_some() => Open::Jump,
@@ -93,7 +94,7 @@ impl Session {
         }
     }
 
-    /// Somebody looks again, or nobody does any more.
+    /// Applies a change of the terminal's focus.
     pub(super) fn attend(&mut self, focus: Option<notify::Focus>) {
         let Some(focus) = focus else { return };
         self.notifier.on_focus(focus);
@@ -101,7 +102,7 @@ impl Session {
             notify::Focus::Here => Visibility::Visible,
             notify::Focus::Elsewhere => Visibility::Hidden,
         });
-        // The view is told anew what is on the screen.
+        // Report the visible entries to the view again.
         self.seen = None;
     }
 
@@ -163,12 +164,12 @@ impl Session {
         Ok(())
     }
 
-    /// The person leaves once all is said. Whoever asks for it again does not wait longer.
+    /// Quits once all messages are sent. Asking again doesn't extend the wait.
     fn say_goodbye(&mut self) {
         self.goes_at.get_or_insert(Instant::now() + GOODBYE);
     }
 
-    /// The box holds what is half said in the conversation in front. Tells whether that is another text than before.
+    /// Loads the active conversation's draft into the composer. Returns whether the text changed.
     pub(super) fn take_draft(&mut self) -> bool {
         let draft = self.view.draft();
         if draft == self.editor.text() {
@@ -191,11 +192,11 @@ impl Session {
         self.view.act(Action::SetDraft(text));
     }
 
-    /// Shows the lines alone, and lets the terminal have the mouse; or takes both back.
+    /// Toggles selection mode, which hides the sidebars and leaves the mouse to the terminal.
     fn turn_sides(&mut self, screen: &Snapshot) -> Result<(), Trouble> {
         match self.sides {
             Sides::Shown => {
-                // New lines must not move what is being selected.
+                // New messages must not move the text being selected.
                 self.upto = self.drawn.rows.last().copied().or(self.upto);
                 self.sides = Sides::Away;
                 tell(tty::MOUSE_GOES)
@@ -214,10 +215,10 @@ const fn is_enter(event: &Event) -> bool {
     matches!(event, Event::Key(KeyEvent { code: KeyCode::Enter, .. }))
 }
 
-/// What one may do in the room in front; `None`: there is none.
+/// The user's role in the active room, or `None` if no room is active.
 fn rank_in_front(screen: &Snapshot) -> Option<Rank> {
     let front = screen.active.as_ref()?;
-    // Of an older server nobody knows: all of it is offered.
+    // An older server doesn't report the role, so all commands are offered.
     matches!(front.id, ConversationId::Room(_))
         .then(|| front.role.map_or(Rank::Founder, Rank::from))
 }

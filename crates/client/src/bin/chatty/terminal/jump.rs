@@ -1,33 +1,33 @@
-//! Ctrl-K: typed letters narrow all conversations down to the one that is meant.
+//! The quick switcher (Ctrl-K), which filters all conversations as the user types.
 
 use chatty_view::{Action, ConversationId, ConversationSummary, DirectoryRoom};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::editor::{Edited, Editor};
 
-/// What a key does in the list.
+/// What a key does in the switcher.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum JumpKey {
     /// Opens it.
     Open,
-    /// Closes it; nothing if it is closed.
+    /// Closes it, if it is open.
     Close,
-    /// Marks the row above.
+    /// Selects the previous row.
     Up,
-    /// Marks the row below.
+    /// Selects the next row.
     Down,
-    /// Goes where the marked row says.
+    /// Opens the selected row.
     Go,
-    /// Goes where that row says: it was clicked.
+    /// Opens the row that was clicked.
     Take(usize),
-    /// Changes the letters.
+    /// Edits the query.
     Edit(KeyEvent),
-    /// Puts text to the letters.
+    /// Pastes text into the query.
     Paste(String),
 }
 
 impl JumpKey {
-    /// What a key does while the list is open.
+    /// Maps a key while the switcher is open.
     pub fn of(key: KeyEvent) -> Self {
         let control = key.modifiers.contains(KeyModifiers::CONTROL);
         match key.code {
@@ -44,21 +44,21 @@ impl JumpKey {
     }
 }
 
-/// The open list.
+/// The open switcher.
 #[derive(Debug, Default)]
 pub struct Jump {
     letters: Editor,
     at: usize,
     /// Whether the user has selected the marked row since the last edit, as opposed to it being the first match.
     is_selected: bool,
-    /// The conversations as they were when a letter was typed last. Whoever has chosen a row does not go elsewhere because
-    /// somebody calls meanwhile.
+    /// The conversations as of the last edit of the query, so that a new mention doesn't reorder
+    /// the rows under the user's selection.
     list: Vec<ConversationSummary>,
     /// All rooms that the user can see, joined or not.
     directory: Vec<DirectoryRoom>,
 }
 
-/// A row of the list.
+/// A row of the switcher.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Row<'a> {
     /// A conversation.
@@ -67,11 +67,11 @@ pub enum Row<'a> {
     Unjoined(&'a str),
     /// "Join or create #name": there is no conversation of that name.
     Room(String),
-    /// "Write to @name": the same of a person.
+    /// "Write to @name": there is no direct conversation with that name.
     Person(String),
 }
 
-/// How well a name fits the letters, best first.
+/// How well a name matches the query, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Whole,
@@ -81,7 +81,8 @@ enum Fit {
     InOrder,
 }
 
-/// Carries out a key in the list, open or not. A choice closes it and is for the view.
+/// Handles a key, whether or not the switcher is open. A choice closes it and returns an action for
+/// the view.
 pub fn on_key(
     jump: &mut Option<Jump>,
     key: JumpKey,
@@ -124,8 +125,8 @@ pub fn on_key(
 }
 
 impl Jump {
-    /// Takes in conversations that were not there when it was opened: before the first list comes there are none. The
-    /// mark stays on its row.
+    /// Adds conversations that arrived after the switcher opened, for example before the first list
+    /// loaded. The selection stays on its row.
     pub fn learn(&mut self, list: &[ConversationSummary]) {
         if list.len() <= self.list.len() {
             return;
@@ -133,7 +134,8 @@ impl Jump {
         self.keeping_mark(|jump| jump.list = list.to_vec());
     }
 
-    /// Takes in the room directory, which loads after the dialog opens. The mark stays on a row that the user chose.
+    /// Adds the room directory, which loads after the switcher opens. A row that the user chose
+    /// stays selected.
     pub fn learn_directory(&mut self, rooms: &[DirectoryRoom]) {
         if self.directory == rooms {
             return;
@@ -152,23 +154,23 @@ impl Jump {
         self.at = at.unwrap_or_default();
     }
 
-    /// The letters typed.
+    /// The query.
     pub fn letters(&self) -> &Editor {
         &self.letters
     }
 
-    /// Which row is marked.
+    /// The index of the selected row.
     pub fn at(&self) -> usize {
         self.at
     }
 
-    /// Whether Enter on a [`Row::Room`] acts at once, without asking first.
+    /// Whether Enter on a [`SwitcherRow::Room`] acts at once, without asking first.
     pub fn is_selected(&self) -> bool {
         self.is_selected
     }
 
-    /// What the letters fit, best first: of those that fit equally well, first where somebody calls, then
-    /// where something is unread, then by name. `@` wants people only, `#` rooms only.
+    /// The matches, best first. Ties are ordered by mentions, then unread messages, then name. A
+    /// leading `@` matches only users, and `#` only rooms.
     pub fn rows(&self) -> Vec<Row<'_>> {
         let typed = self.letters.text().trim();
         let (mark, name) = match typed.split_at_checked(1) {
@@ -214,7 +216,7 @@ impl Jump {
 }
 
 impl Row<'_> {
-    /// What comes of choosing it.
+    /// The action for choosing this row.
     fn choice(self) -> Action {
         match self {
             Self::Known(entry) => Action::Open(entry.id),
@@ -225,7 +227,7 @@ impl Row<'_> {
     }
 }
 
-/// How well a name fits the letters; both in small letters.
+/// How well a name matches the query. Both must be lowercase.
 fn fit(name: &str, letters: &str) -> Option<Fit> {
     if name == letters {
         return Some(Fit::Whole);
@@ -286,7 +288,7 @@ mod tests {
         jump
     }
 
-    /// The rows for those letters, in short.
+    /// The labels of the rows for this query.
     fn rows(letters: &str) -> Vec<String> {
         let open = open(letters).unwrap();
         let short = |row| match row {
@@ -299,31 +301,31 @@ mod tests {
     }
 
     #[test]
-    fn at_first_those_that_call_stand_above_the_unread_and_the_rest() {
+    fn empty_query_orders_by_mentions_then_unread() {
         assert_eq!(rows(""), ["galley", "engine-room", "deck", "mess-deck", "Radek"]);
     }
 
     #[test]
-    fn a_name_that_begins_so_comes_before_a_word_and_before_its_middle() {
+    fn prefix_ranks_above_word_prefix_and_substring() {
         assert_eq!(rows("de"), ["deck", "mess-deck", "Radek", "join #de"]);
         assert_eq!(rows("deck"), ["deck", "mess-deck"]);
     }
 
     #[test]
-    fn letters_in_order_are_enough_also_with_a_blank_between_words() {
+    fn subsequence_matches_and_ignores_spaces() {
         assert_eq!(rows("egrm"), ["engine-room", "join #egrm"]);
         assert_eq!(rows("engine room"), ["engine-room", "join #engine room"]);
     }
 
     #[test]
-    fn a_mark_wants_only_rooms_or_only_people() {
+    fn sigil_restricts_to_rooms_or_users() {
         assert_eq!(rows("@"), ["Radek"]);
         assert_eq!(rows("@bo"), ["message @bo"]);
         assert_eq!(rows("#radek"), ["join #radek"]);
     }
 
     #[test]
-    fn enter_goes_to_the_marked_row_and_closes_the_list() {
+    fn enter_opens_selected_row_and_closes_switcher() {
         let mut jump = open("de");
         on_key(&mut jump, JumpKey::Down, &list());
         let act = on_key(&mut jump, JumpKey::Go, &list());
@@ -332,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn the_marked_row_is_gone_to_though_somebody_calls_elsewhere_meanwhile() {
+    fn new_mention_does_not_change_selection() {
         let (mut jump, mut list) = (open(""), list());
         on_key(&mut jump, JumpKey::Down, &list);
         list[0].mentions = 1;
@@ -341,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_that_comes_after_it_was_opened_is_there_and_the_mark_stays_on_its_row() {
+    fn late_conversation_list_keeps_selection() {
         for (known, marked) in [(0, 3), (1, 1)] {
             let mut jump = None;
             on_key(&mut jump, JumpKey::Open, &list()[..known]);
@@ -352,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_there_is_looked_for_by_its_name() {
+    fn unknown_name_is_opened_by_name() {
         let find = |letters| on_key(&mut open(letters), JumpKey::Go, &list());
         assert_eq!(find("@bo"), Some(Action::OpenByName("@bo".to_owned())));
         let clicked = on_key(&mut open("tea"), JumpKey::Take(0), &list());
@@ -388,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn another_letter_marks_the_first_row_again_and_the_mark_stays_in_the_list() {
+    fn typing_resets_selection_and_selection_stays_in_range() {
         let mut jump = open("");
         for _ in 0..9 {
             on_key(&mut jump, JumpKey::Down, &list());

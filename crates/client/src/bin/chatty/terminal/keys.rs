@@ -1,5 +1,5 @@
-//! What each key does. Keys that move about are decided here; all others belong to the box being typed
-//! in, or to what is open over it.
+//! Key bindings. Navigation keys are handled here. All others go to the composer, or to whatever is
+//! open over it.
 
 use chatty_view::{Action, ConversationId, ConversationSummary, EntryId};
 use crossterm::event::{KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
@@ -8,85 +8,85 @@ use super::complete::Turn;
 use super::editor::{Edited, Editor};
 use super::jump::JumpKey;
 
-/// What a key, a paste or the mouse asks for.
+/// An action requested by a key, a paste or the mouse.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Do {
-    /// For the view.
+    /// An action for the view.
     Act(Action),
-    /// Complete the word before the cursor, or put the next name there.
+    /// Complete the word before the cursor, or cycle to another candidate.
     Complete(Turn),
-    /// Tell what can be typed here.
+    /// Show the available commands.
     Help,
-    /// Show the lines alone, or all again.
+    /// Hide or show the sidebars.
     Sides,
-    /// For the list that jumps to any conversation.
+    /// A key for the quick switcher.
     Jump(JumpKey),
-    /// Show other lines.
+    /// Scroll the timeline.
     Scroll(Scroll),
-    /// Show other conversations in the list.
+    /// Scroll the conversation list.
     List(Scroll),
-    /// Draw the whole screen anew.
+    /// Redraw the whole screen.
     Redraw,
     /// Go to the background, until the shell's `fg`.
     Suspend,
     /// Open a link.
     Open(String),
-    /// Pick a line that was clicked.
+    /// Select the entry that was clicked.
     Pick(EntryId),
-    /// Only the box or the help line looks different.
+    /// Only the composer or the hint line has changed.
     Nothing,
 }
 
 /// Where to scroll.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scroll {
-    /// A page back.
+    /// One page up.
     PageUp,
-    /// A page on.
+    /// One page down.
     PageDown,
-    /// Some rows back.
+    /// Some rows up.
     Up(usize),
-    /// Some rows on.
+    /// Some rows down.
     Down(usize),
-    /// To the first line there is.
+    /// To the oldest entry.
     Oldest,
-    /// To the last line there is.
+    /// To the newest entry.
     Newest,
-    /// To the first new line.
+    /// To the first unread entry.
     FirstNew,
 }
 
-/// What the keys depend on besides the box.
+/// The state, besides the composer, that key bindings depend on.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
-    /// The conversations, as they are listed.
+    /// The conversations, in list order.
     pub list: &'a [ConversationSummary],
-    /// What is open over the box.
+    /// What is open over the composer.
     pub open: Open,
 }
 
-/// What is open over the box, and gets the keys.
+/// What is open over the composer and receives the keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Open {
     /// Nothing.
     Nothing,
-    /// The list that jumps to any conversation.
+    /// The quick switcher.
     Jump,
-    /// The lines alone, without what stands beside them. The box gets the keys.
+    /// The timeline without sidebars. Keys still go to the composer.
     Lines,
 }
 
-/// Whether the person was asked to press Ctrl-C once more.
+/// Whether the user was asked to press Ctrl-C again to quit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Leaving {
     /// No.
     #[default]
     No,
-    /// Yes: the help line says so, and any other key means no.
+    /// Yes. The hint line says so, and any other key cancels.
     Asked,
 }
 
-/// Keys that do one thing, for the help.
+/// The keys for one action, as listed in the help.
 #[derive(Clone, Copy, Debug)]
 pub struct Key {
     /// Their names.
@@ -99,7 +99,7 @@ const fn key(keys: &'static [&'static str], does: &'static str) -> Key {
     Key { keys, does }
 }
 
-/// All keys.
+/// All key bindings.
 pub const KEYS: &[Key] = &[
     key(&["Ctrl-K"], "go to any conversation, or join a room"),
     key(&["Alt-A"], "go to the next unread conversation, then back to where you were"),
@@ -129,11 +129,11 @@ pub const KEYS: &[Key] = &[
     key(&["Ctrl-D"], "quit, if the input is empty"),
 ];
 
-/// Keys of the desktop: what is pressed with them is not typed.
+/// Desktop modifiers. Keys pressed with them are ignored.
 const DESKTOP: KeyModifiers =
     KeyModifiers::SUPER.union(KeyModifiers::HYPER).union(KeyModifiers::META);
 
-/// Carries out a key.
+/// Handles a key.
 pub fn on_key(
     key: KeyEvent,
     editor: &mut Editor,
@@ -168,7 +168,7 @@ pub fn on_key(
             Do::Nothing
         }
         KeyCode::Char('c' | 'd') if control && is_empty => Do::Act(Action::Quit),
-        // Elsewhere it cuts what follows, as in a shell.
+        // Elsewhere it cuts the rest of the line, as in a shell.
         KeyCode::Char('k') if control && editor.is_at_end() => Do::Jump(JumpKey::Open),
         KeyCode::Char('l') if control => Do::Redraw,
         KeyCode::Char('l') if alt => Do::Sides,
@@ -195,7 +195,7 @@ pub fn on_key(
         _ => match editor.key(key) {
             Edited::Text => draft(editor),
             Edited::Cursor => Do::Nothing,
-            // It may still have taken back the question.
+            // The key still cancels the quit prompt.
             Edited::Nothing if asked == Leaving::Asked => Do::Nothing,
             Edited::Nothing => return Vec::new(),
         },
@@ -203,7 +203,7 @@ pub fn on_key(
     vec![what]
 }
 
-/// Takes a paste to where the person types.
+/// Sends a paste to the focused input.
 pub fn on_paste(text: String, editor: &mut Editor, seen: Seen<'_>) -> Vec<Do> {
     if seen.open == Open::Jump {
         return vec![Do::Jump(JumpKey::Paste(text))];
@@ -216,7 +216,7 @@ fn draft(editor: &Editor) -> Do {
     Do::Act(Action::SetDraft(editor.text().to_owned()))
 }
 
-/// Says what is in the box, and shows where it went.
+/// Submits the composer's text and scrolls to the newest entry.
 fn say(editor: &mut Editor) -> Vec<Do> {
     let said = draft(editor);
     editor.finish();
@@ -227,7 +227,7 @@ fn go(conv: Option<ConversationId>) -> Do {
     conv.map_or(Do::Nothing, |conv| Do::Act(Action::Open(conv)))
 }
 
-/// The conversation so far from the one in front.
+/// The conversation at this offset from the active one.
 fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> {
     let to = match list.iter().position(|entry| entry.is_active) {
         Some(front) => front.checked_add_signed(by)?,
@@ -236,13 +236,15 @@ fn neighbour(list: &[ConversationSummary], by: isize) -> Option<ConversationId> 
     list.get(to).map(|entry| entry.id)
 }
 
-/// The letters of a Latin keyboard by place, and what Russian, Greek and Hebrew ones have there.
+/// The letters of a Latin keyboard by position, and the Russian, Greek and Hebrew letters at the
+/// same positions.
 const LATIN: &str = "qwertyuiopasdfghjklzxcvbnm";
 const OTHERS: [&str; 3] =
     ["йцукенгшщзфывапролдячсмить", ";ςερτυθιοπασδφγηξκλζχψωβνμ", "/'קראטוןםפשדגכעיחלךזסבהנמצ"];
 
-/// The key as a Latin keyboard would send it, if it is pressed with Ctrl or Alt. Terminals with kitty's
-/// keyboard protocol send Ctrl-С (the Russian letter) where others send Ctrl-C, and nobody could leave.
+/// Maps a key pressed with Ctrl or Alt to its Latin equivalent. Terminals with kitty's keyboard
+/// protocol send Ctrl-С (the Russian letter) where others send Ctrl-C, so the user could not quit
+/// otherwise.
 fn latin(key: KeyEvent) -> KeyEvent {
     let is_typed = !key.modifiers.intersects(KeyModifiers::CONTROL.union(KeyModifiers::ALT));
     let KeyCode::Char(c) = key.code else { return key };
@@ -289,7 +291,7 @@ mod tests {
         KeyEvent::new(code, modifiers)
     }
 
-    /// Three rooms, the second in front.
+    /// Three rooms, of which the second is active.
     fn list() -> Vec<ConversationSummary> {
         let entry = |nth: u128| {
             fixture!(ConversationSummary {
@@ -306,7 +308,7 @@ mod tests {
         (1..=3).map(entry).collect()
     }
 
-    /// What keys do one after the other, with that text in the box.
+    /// The actions of a sequence of keys, starting with this text in the composer.
     fn press(text: &str, names: &[&str]) -> Vec<Do> {
         let (list, mut leaving) = (list(), Leaving::No);
         let mut editor = Editor::default();
@@ -334,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn enter_says_what_is_in_the_box_and_empties_it() {
+    fn enter_submits_and_clears_composer() {
         let said = |text: &str| {
             let draft = Do::Act(Action::SetDraft(text.to_owned()));
             [draft, Do::Act(Action::Submit), Do::Scroll(Scroll::Newest)]
@@ -363,13 +365,13 @@ mod tests {
     }
 
     #[test]
-    fn any_other_key_takes_the_wish_to_leave_back() {
+    fn any_other_key_cancels_quit_prompt() {
         let pressed = press("", &["Ctrl-C", "Ctrl-A", "Ctrl-C"]);
         assert_eq!(pressed, [Do::Nothing, Do::Nothing, Do::Nothing]);
     }
 
     #[test]
-    fn ctrl_d_leaves_only_from_an_empty_box() {
+    fn ctrl_d_quits_only_from_empty_composer() {
         assert_eq!(press("", &["Ctrl-D"]), [Do::Act(Action::Quit)]);
         assert_eq!(press("x", &["Ctrl-D"]), [Do::Nothing]);
     }
@@ -391,14 +393,14 @@ mod tests {
     }
 
     #[test]
-    fn home_and_end_scroll_only_while_the_box_is_empty() {
+    fn home_and_end_scroll_only_with_empty_composer() {
         let ends = [Do::Scroll(Scroll::Oldest), Do::Scroll(Scroll::Newest)];
         assert_eq!(press("", &["Home", "End"]), ends);
         assert_eq!(press("x", &["Home", "End"]), [Do::Nothing, Do::Nothing]);
     }
 
     #[test]
-    fn what_is_open_gets_the_keys_and_the_paste() {
+    fn open_switcher_receives_keys_and_paste() {
         let (mut editor, mut leaving) = (Editor::default(), Leaving::No);
         let seen = Seen { list: &[], open: Open::Jump };
         let closed = on_key(event("Esc"), &mut editor, seen, &mut leaving);
@@ -409,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn esc_brings_back_what_stood_beside_the_lines_and_then_the_newest() {
+    fn esc_restores_sidebars_then_scrolls_to_newest() {
         let (mut editor, mut leaving) = (Editor::default(), Leaving::No);
         let mut press =
             |open| on_key(event("Esc"), &mut editor, Seen { list: &[], open }, &mut leaving);

@@ -1,8 +1,9 @@
-//! What was said. Names stand right-aligned beside the texts, so that these have one edge and can be read down; in
-//! a narrow window they stand above. Lines of one person in the same minute have his name and the time only once.
+//! The timeline. Names are right-aligned in a column, so that all messages share a left edge. In a
+//! narrow window, names go above the messages. Consecutive messages by one user in the same minute
+//! show the name and time once.
 //!
-//! The lines are filled in from the newest upwards and only as far as there are rows, so a long history costs
-//! nothing. Above them always stands their day, and the highest row names who speaks.
+//! Entries are laid out from the newest upwards until the rows run out, so a long history costs
+//! nothing. The date is always shown above them, and the top row always names its author.
 
 use std::borrow::Cow;
 
@@ -19,20 +20,21 @@ use super::own::{Focus, Hit, New, Own, Place, Sides, Zone, day_name};
 use super::theme::Theme;
 use super::wrap::{Piece, Row, columns, cut, rule, wrap, wrap_code};
 
-/// Columns of the time, and two blanks.
+/// The width of the time, plus two spaces.
 const TIME: u16 = 7;
-/// Columns between names and texts.
+/// The gap between names and messages.
 const GAP: u16 = 2;
-/// Columns before a text that has its name above it.
+/// The indent of a message whose name is above it.
 const INDENT: u16 = 2;
-/// With fewer columns than this, names stand above the texts.
+/// Below this width, names go above the messages.
 const BESIDE_FROM: u16 = 40;
-/// Longest time to send a line that nobody needs to be told of. Without it each line would flicker.
+/// How long a message can be sending before that is shown. Without the delay, every message would
+/// flicker.
 const SENDING_MS: u64 = 500;
-/// The same until most servers have it.
+/// The same delay for a message that a majority of servers doesn't have yet.
 const STORED_MS: u64 = 5000;
 
-/// Draws the lines of a conversation from the lowest row upwards.
+/// Draws a conversation's entries from the bottom row upwards.
 pub fn draw(
     sheet: &mut Sheet<'_>,
     area: Rect,
@@ -40,7 +42,7 @@ pub fn draw(
     clock_ms: u64,
     own: &Own<'_>,
 ) {
-    // One row is for the day.
+    // One row is reserved for the date.
     let fits = if area.height > 3 { area.height - 1 } else { area.height };
     sheet.drawn.fits = fits;
     let look = Look {
@@ -50,7 +52,7 @@ pub fn draw(
         width: area.width,
         names: match own.sides {
             Sides::Shown => Names::of(front, area.width),
-            // What is selected there has the text alone on its rows.
+            // In selection mode, a message's rows hold only its text.
             Sides::Away => Names::Above,
         },
     };
@@ -71,7 +73,7 @@ pub fn draw(
             highest = Some(line);
         }
     }
-    // The day stands there anyway.
+    // The date is shown there anyway.
     strips.pop_if(|(_, strip)| strip.part == Part::Day);
     if let Some((_, strip)) = strips.last_mut()
         && let Some(line) = highest
@@ -106,7 +108,7 @@ pub fn draw(
     sheet.drawn.rows = strips.iter().rev().map(|(place, _)| *place).collect();
 }
 
-/// Where the new lines begin, seen from the highest one on the screen.
+/// Where the unread entries start, relative to the top entry on the screen.
 fn new_of(front: &ActiveConversation, highest: Option<&TimelineEntry>) -> New {
     if front.has_unread_above {
         return New::Above;
@@ -120,7 +122,7 @@ fn new_of(front: &ActiveConversation, highest: Option<&TimelineEntry>) -> New {
     }
 }
 
-/// Where names stand.
+/// Where names are placed.
 #[derive(Clone, Copy)]
 enum Names {
     /// In a column of this width.
@@ -129,8 +131,8 @@ enum Names {
 }
 
 impl Names {
-    /// As wide as the longest name among the lines, in steps of four: so the texts seldom move sideways while one
-    /// scrolls.
+    /// The column fits the longest name, rounded up to a multiple of four, so that the text rarely
+    /// shifts during scrolling.
     fn of(front: &ActiveConversation, width: u16) -> Self {
         if width < BESIDE_FROM {
             return Self::Above;
@@ -142,24 +144,24 @@ impl Names {
     }
 }
 
-/// A row on the screen: pieces, and the columns where they begin.
+/// A row on the screen: spans with their start columns.
 struct Strip<'a> {
     part: Part,
     parts: Vec<(u16, Row<'a>)>,
 }
 
-/// Which part of a line a row is.
+/// Which part of an entry a row shows.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Part {
-    /// The day above it.
+    /// The date separator above it.
     Day,
-    /// The first row, with what stands beside it; also what needs no name.
+    /// The first row, with its name and time, or a row that needs no name.
     First,
-    /// A row without the name of who speaks.
+    /// A row without the author's name.
     More,
 }
 
-/// All that decides how a line looks.
+/// Everything that determines how an entry is laid out.
 struct Look<'t> {
     theme: &'t Theme,
     zone: &'t Zone,
@@ -169,7 +171,7 @@ struct Look<'t> {
 }
 
 impl Look<'_> {
-    /// A line in rows, with what stands between it and the one before.
+    /// The rows of an entry, including any separators above it.
     fn strips<'l>(
         &self,
         line: &'l TimelineEntry,
@@ -197,7 +199,8 @@ impl Look<'_> {
         strips
     }
 
-    /// What somebody says or does, or this program answers. `before`: what the same person said just before.
+    /// The rows of a message, an emote or a local notice. `before` is the directly preceding
+    /// message by the same author.
     fn said<'l>(&self, line: &'l TimelineEntry, before: Option<&TimelineEntry>) -> Vec<Strip<'l>> {
         let soft = self.theme.soft;
         let who = line.author.as_ref();
@@ -245,7 +248,8 @@ impl Look<'_> {
         }
     }
 
-    /// What happened: its name stands where names do, and the rest goes on from there.
+    /// The rows of an event. The actor's name goes in the name column, and the text continues from
+    /// there.
     fn happened<'l>(&self, line: &'l TimelineEntry) -> Vec<Strip<'l>> {
         let soft = self.theme.soft;
         let mut text: Row<'l> = line.text.iter().flat_map(|span| self.pieces(span, soft)).collect();
@@ -268,7 +272,8 @@ impl Look<'_> {
         stacked(Part::First, beside, column, wrap(&text, self.width - column))
     }
 
-    /// The text in rows: `lead`, what was said, and `tail` beside it. Code stands as it is, a little to the right.
+    /// Wraps `lead`, the message and `tail` into rows. Code blocks are indented and keep their
+    /// formatting.
     fn text<'l>(
         &self,
         lead: Row<'l>,
@@ -291,7 +296,7 @@ impl Look<'_> {
                         |row: String| vec![Piece::new("  ", style), Piece::new(row, style)];
                     rows.extend(code.into_iter().map(indented));
                 }
-                // The line break behind the code was that of its mark.
+                // The line break after a code block belongs to its closing fence.
                 TextSpan::Text(text) if flow.is_empty() && !rows.is_empty() => {
                     flow.push(Piece::new(text.trim_start_matches('\n'), style));
                 }
@@ -310,7 +315,7 @@ impl Look<'_> {
         rows
     }
 
-    /// What stands in a text, each in its look.
+    /// Styles one span of a message.
     fn pieces<'l>(&self, span: &'l TextSpan, style: Style) -> Row<'l> {
         let theme = self.theme;
         match span {
@@ -321,7 +326,7 @@ impl Look<'_> {
                 vec![Piece::new(name, style.patch(theme.name(name.trim_start_matches('@'))))]
             }
             TextSpan::Highlight(name) => vec![Piece::new(name, style.patch(theme.call))],
-            // Without colours nothing else would tell it from the words around it.
+            // Without colours, only the backticks distinguish code from the surrounding text.
             TextSpan::Code(code) => {
                 let mark = Piece::new("`", theme.soft);
                 vec![mark.clone(), Piece::new(code, style), mark]
@@ -330,7 +335,7 @@ impl Look<'_> {
         }
     }
 
-    /// What a person should know of a line that is not safe yet.
+    /// The status note of a message that is not replicated yet.
     fn state(&self, line: &TimelineEntry) -> Option<Piece<'static>> {
         let is_due = |patience: u64| {
             let is_known = line.time_ms > 0 && self.clock_ms > 0;
@@ -358,7 +363,7 @@ impl Look<'_> {
         name.with(Hit::Person(who.account))
     }
 
-    /// Time and name, as they stand beside a text.
+    /// The time and name to the left of a message.
     fn beside(
         &self,
         names: u16,
@@ -373,7 +378,7 @@ impl Look<'_> {
         time.into_iter().chain(name).collect()
     }
 
-    /// The same for the highest row, whose own may be out of sight.
+    /// The time and name for the top row, whose entry may start off screen.
     fn speaks(&self, line: &TimelineEntry) -> Vec<(u16, Row<'static>)> {
         match (self.names, &line.author, line.kind) {
             (Names::Beside(names), Some(who), EntryKind::Message) => {
@@ -383,7 +388,7 @@ impl Look<'_> {
         }
     }
 
-    /// When it was said, if that is known and matters.
+    /// The entry's time, if it is known and relevant.
     fn time(&self, line: &TimelineEntry) -> Option<String> {
         let matters =
             matches!(line.kind, EntryKind::Message | EntryKind::Emote | EntryKind::Notice)
@@ -391,7 +396,7 @@ impl Look<'_> {
         matters.then(|| self.zone.minute(line.time_ms))
     }
 
-    /// The day of a line; today if its time is not known yet.
+    /// The entry's date, or today if its time is not known yet.
     fn day(&self, line: &TimelineEntry) -> Option<Date> {
         let known = if line.time_ms > 0 { line.time_ms } else { self.clock_ms };
         (known > 0).then(|| self.zone.day(known))
@@ -412,7 +417,7 @@ impl Look<'_> {
         Strip { part: Part::First, parts: vec![(0, vec![line])] }
     }
 
-    /// What stands above the highest line: its day, and what is before it.
+    /// The caption above the top entry: its date, and the state of the older history.
     fn above(&self, front: &ActiveConversation, highest: Option<&TimelineEntry>) -> Option<String> {
         let is_first = highest.map(|line| line.id) == front.entries.first().map(|line| line.id);
         let day = highest.and_then(|line| self.day(line)).map(|day| self.day_name(day));
@@ -429,7 +434,7 @@ impl Look<'_> {
     }
 }
 
-/// Rows of text from a column on, the first with what stands beside it.
+/// Places rows of text at a column, with `beside` to the left of the first.
 fn stacked<'l>(
     part: Part,
     mut beside: Vec<(u16, Row<'l>)>,

@@ -1,27 +1,27 @@
-//! Opening an address that was clicked: as the desktop does, where there is one.
+//! Opens a clicked link with the desktop's default handler, if there is a desktop.
 
 use std::process::{Command, Stdio};
 
-/// What to do where this program can open nothing: it runs on another computer, or beside no desktop.
+/// The advice when links can't be opened, because the program runs remotely or without a desktop.
 const BY_TERMINAL: &str =
     "open this link with your terminal: hold Shift and Ctrl (on a Mac: ⌘) and click";
-/// Set where one came by ssh.
+/// Set in an SSH session.
 const AFAR: [&str; 2] = ["SSH_CONNECTION", "SSH_TTY"];
-/// One of them is set where there is a desktop. A Mac has none of them, and always one.
+/// One of these is set if there is a desktop. macOS sets neither and always has one.
 const DESKTOPS: [&str; 2] = ["WAYLAND_DISPLAY", "DISPLAY"];
 
-/// Opens an address; if that can't be done here, what the person can do.
+/// Opens a URL. On failure, returns advice for the user.
 pub fn open(link: &str) -> Result<(), &'static str> {
     let is_set = |name: &&str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
     if !has_desktop(is_set) {
         return Err(BY_TERMINAL);
     }
     let program = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
-    // The link is one argument, and begins with http.
+    // The link is a single argument and starts with http.
     let mut opening = Command::new(program);
     opening.arg(link).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     let mut child = opening.spawn().map_err(|_| BY_TERMINAL)?;
-    // Somebody has to wait for its end, or it stays in the system's list of processes.
+    // Reap the child, so that it doesn't remain as a zombie.
     std::thread::spawn(move || child.wait());
     Ok(())
 }
@@ -36,7 +36,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn over_ssh_and_without_a_desktop_the_terminal_has_to_open_it() {
+    fn no_desktop_over_ssh_or_without_display() {
         let has = |set: &[&str]| has_desktop(|name| set.contains(name));
         assert!(has(&["DISPLAY"]) && has(&["WAYLAND_DISPLAY"]));
         assert!(!has(&["DISPLAY", "SSH_CONNECTION"]));

@@ -1,7 +1,8 @@
-//! Where one can be: rooms, then people, with what is new in each. While one jumps, the same by name.
+//! The conversation list (rooms, then direct conversations, with unread counts) and the quick
+//! switcher.
 //!
-//! Only the rows that are seen are made. A list that is longer than the screen is shown page by page, so that it
-//! stands still while one clicks or walks within a page.
+//! Only visible rows are built. A list that is longer than the screen is paged, so that it stays
+//! still while the user clicks or moves within a page.
 
 use chatty_view::{ConversationId, ConversationSummary};
 use ratatui::layout::{Position, Rect};
@@ -12,15 +13,15 @@ use super::own::{Hit, Jump};
 use super::theme::Theme;
 use super::wrap::{Piece, Row, columns, row_columns};
 
-/// Conversations that a key leads to: Alt-1 to Alt-9.
+/// How many conversations have a shortcut: Alt-1 to Alt-9.
 const KEYS: usize = 9;
-/// Behind the name of a room that only people who were let in can read.
+/// Shown after the name of a private room.
 pub const CLOSED: &str = "◇";
-/// Most conversations shown to jump to.
+/// The maximum number of matches shown in the switcher.
 const FOUND_MAX: u16 = 10;
 
-/// Draws the list, from a row on or around what is in front. The first row of the area tells which part of a long
-/// one is seen.
+/// Draws the list from a given row, or the page with the active conversation. For a long list, the
+/// first row of the area shows the visible range.
 pub fn draw(sheet: &mut Sheet<'_>, area: Rect, list: &[ConversationSummary], from: Option<usize>) {
     let rows = Rows::of(list);
     let page = usize::from(area.height.saturating_sub(1)).max(1);
@@ -51,7 +52,7 @@ pub fn draw(sheet: &mut Sheet<'_>, area: Rect, list: &[ConversationSummary], fro
     }
 }
 
-/// How entries and the blank row between rooms and people become rows.
+/// Maps entries to rows, allowing for the blank row between rooms and direct conversations.
 struct Rows {
     count: usize,
     blank: Option<usize>,
@@ -68,7 +69,7 @@ impl Rows {
         entry + usize::from(self.blank.is_some_and(|blank| entry >= blank))
     }
 
-    /// The entry of a row; of the blank one that below it.
+    /// The entry in a row. For the blank row, the entry below it.
     fn entry_at(&self, row: usize) -> usize {
         row - usize::from(self.blank.is_some_and(|blank| row > blank))
     }
@@ -97,7 +98,7 @@ fn draw_entry(sheet: &mut Sheet<'_>, row: Rect, at: usize, entry: &ConversationS
         news.push(Piece::new(gap, theme.soft));
         news.push(news_of(entry.unread, entry.mentions, theme));
     }
-    // A column is free at the right, three are at the left: blank, key, blank.
+    // One column is free on the right. Three are used on the left: space, shortcut, space.
     let room = row.width.saturating_sub(4);
     let taken = row_columns(&news);
     sheet.put(row.x + 3 + room.saturating_sub(taken), row.y, taken, &news);
@@ -110,7 +111,7 @@ fn draw_entry(sheet: &mut Sheet<'_>, row: Rect, at: usize, entry: &ConversationS
     }
 }
 
-/// How many lines are new, or how many of them call me.
+/// The number of mentions, or else of unread messages.
 fn news_of(unread: u8, calls: u8, theme: &Theme) -> Piece<'static> {
     match calls {
         0 => Piece::new(count(unread), theme.soft),
@@ -123,7 +124,7 @@ fn count(lines: u8) -> String {
     if lines < 100 { lines.to_string() } else { "99+".to_owned() }
 }
 
-/// Draws what one can jump to, over the lines.
+/// Draws the quick switcher over the timeline.
 pub fn draw_jump(sheet: &mut Sheet<'_>, area: Rect, jump: &Jump) {
     let theme = sheet.theme;
     let most = area.height.saturating_sub(2).min(FOUND_MAX);

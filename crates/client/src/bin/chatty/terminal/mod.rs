@@ -1,7 +1,7 @@
-//! The full-screen terminal: keys in, the view's screen out.
+//! The full-screen terminal interface: it reads input and draws the view's snapshots.
 //!
-//! It keeps what only a terminal has: the cursor in the box, how far one has scrolled, and the list to jump
-//! from. All else is asked of the view each time it is drawn.
+//! It holds only terminal-specific state: the composer's cursor, the scroll position and the quick
+//! switcher. Everything else comes from the view on each frame.
 
 /// Builds a `#[non_exhaustive]` struct from a literal. Omitted fields come from `..base`, or from `Default`.
 #[cfg(test)]
@@ -73,25 +73,27 @@ use own::{Boxed, Drawn, Focus, New, Own, Place, Sides, Zone};
 use theme::{Links, Theme};
 use tty::{Signals, Told, Tty};
 
-/// How long a question waits for its answer.
+/// The timeout of a request.
 const PATIENCE: Duration = Duration::from_secs(15);
-/// How long to wait, on leaving, for messages that are not acknowledged.
+/// How long to wait for unacknowledged messages when quitting.
 const GOODBYE: Duration = Duration::from_secs(3);
-/// What comes from the servers is drawn no sooner after the last drawing. Keys are drawn at once.
+/// The minimum interval between frames for updates from the servers. Key presses are drawn
+/// immediately.
 const FRAME: Duration = Duration::from_millis(25);
-/// How often what only time changes is drawn anew.
+/// How often the time-dependent parts are redrawn.
 const TICK: Duration = Duration::from_secs(1);
-/// News taken in before it is looked for keys again.
+/// How many updates are handled before input is checked again.
 const NEWS_AT_ONCE: usize = 256;
-/// A screen with colours mostly fits in this many bytes. It leaves in one piece, so that nobody sees half of it.
+/// The output buffer's size. A coloured frame usually fits and is written in one piece, which
+/// avoids tearing.
 const FRAME_BYTES: usize = 64 * 1024;
-/// Around a screen: a terminal that knows this shows it all at once.
+/// Synchronized output: a terminal that supports it shows the enclosed frame at once.
 const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
 const END_FRAME: &[u8] = b"\x1b[?2026l";
-/// Rows of the box that are asked for; the drawing shows as many of them as there is room for.
+/// How many composer rows to lay out. As many as fit are drawn.
 const BOX_ROWS: usize = 8;
 
-/// Talks with a person at a terminal until he leaves.
+/// Runs the interface until the user quits.
 pub async fn run(args: &Args, cluster: &Cluster) -> Result<(), Trouble> {
     let mut options = args.options(Answers::Anywhere, PATIENCE)?;
     options.direct = Direct::Take;
@@ -154,48 +156,48 @@ struct Session {
     theme: Theme,
     zone: Zone,
     notifier: Notifier,
-    /// Takes out of the keys what the terminal answers.
+    /// Filters the terminal's responses out of the input.
     listener: Listener,
     attention: Attention,
     editor: Editor,
-    /// What Tab has put into the box.
+    /// The Tab completion in progress.
     completion: Option<Completion>,
     jump: Option<Jump>,
     help: Option<Help>,
     sides: Sides,
     focus: Focus,
     leaving: Leaving,
-    /// From where one looks back; `None`: the newest line is the lowest.
+    /// The scroll position. `None` follows the newest entry.
     upto: Option<Place>,
-    /// What is hidden while the newest line is the lowest.
+    /// What `/clear` hides while the view follows the newest entry.
     cleared: Option<Cleared>,
-    /// What of the list the wheel has brought, as long as this is in front.
+    /// The wheel's scroll offset in the conversation list, valid while this conversation is active.
     list_from: Option<(ConversationId, usize)>,
-    /// The lowest line of which the view was told that it was seen.
+    /// The bottom entry that was last reported to the view as read.
     seen: Option<EntryId>,
-    /// Whether to go to the first new line, once it is here.
+    /// Whether to scroll to the first unread entry once it is loaded.
     seeks_new: bool,
-    /// That line, once it was on the screen.
+    /// The first unread entry, once it has been on the screen.
     knows_new: Option<EntryId>,
     drawn: Drawn,
     drawn_at: Instant,
-    /// The person wants to leave: until then what he said may still be acknowledged.
+    /// Set when the user quits. Their messages may still be acknowledged until then.
     goes_at: Option<Instant>,
 }
 
-/// How soon something is to be drawn.
+/// How soon to redraw.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Due {
-    /// Nothing has changed but the time.
+    /// Only the time has changed.
     Tick,
-    /// With all else that comes now.
+    /// With the next batched frame.
     Soon,
-    /// The person waits for it.
+    /// Immediately, because the user is waiting.
     Now,
 }
 
 impl Session {
-    /// Goes on until the end: why, if it is not the person's wish.
+    /// Runs the event loop. Returns the reason if the session ended without the user quitting.
     async fn run(
         &mut self,
         mut keys: mpsc::Receiver<Event>,
@@ -279,19 +281,19 @@ impl Session {
 
     fn resumed(&mut self) -> Result<Due, Trouble> {
         self.notifier.on_resume();
-        // The mouse is told again.
+        // Mouse reporting is enabled again.
         self.sides = Sides::Shown;
         self.draw_anew()?;
         Ok(Due::Now)
     }
 
-    /// Has all of the screen drawn anew. `Terminal::clear` would ask the terminal where its cursor is, and fail
-    /// where no answer comes in time.
+    /// Forces a full redraw. `Terminal::clear` would query the cursor's position and fail if the
+    /// answer is late.
     fn draw_anew(&mut self) -> Result<(), Trouble> {
         Ok(self.terminal.resize(self.area)?)
     }
 
-    // What is seen.
+    // Drawing.
 
     fn look(&self, lines: usize) -> Snapshot {
         self.view.snapshot(&Viewport::new(lines, self.upto.map(|place| place.line)))
@@ -300,7 +302,7 @@ impl Session {
     fn draw(&mut self) -> Result<(), Trouble> {
         let focus = self.attention.on_time(Instant::now());
         self.attend(focus);
-        // News may have changed what stands in the box.
+        // An update may have changed the draft.
         self.take_draft();
         let area = window();
         if self.area != area {
@@ -366,7 +368,8 @@ impl Session {
         Ok(())
     }
 
-    /// Tells the view what was on the screen, and has older lines come before one gets there.
+    /// Reports the visible entries to the view, and prefetches older ones before the user reaches
+    /// them.
     fn tell_seen(&mut self, screen: &Snapshot) {
         if self.drawn.lowest != self.seen {
             self.seen = self.drawn.lowest;
@@ -376,20 +379,20 @@ impl Session {
         }
         let Some(front) = &screen.active else { return };
         let first = front.entries.first().map(|line| line.id);
-        // Of a cleared screen they are here.
+        // On a cleared screen, the older entries are already loaded.
         if first.is_some() && first == self.drawn.highest && front.history != HistoryState::Loaded {
             self.view.act(Action::LoadOlder);
         }
     }
 }
 
-/// The window that there is.
+/// The current window's area.
 fn window() -> Rect {
     let (columns, rows) = tty::size();
     Rect::new(0, 0, columns, rows)
 }
 
-/// Writes something to the terminal that is not drawn.
+/// Writes control sequences directly to the terminal.
 fn tell(text: &str) -> Result<(), Trouble> {
     let mut to = std::io::stdout().lock();
     to.write_all(text.as_bytes())?;

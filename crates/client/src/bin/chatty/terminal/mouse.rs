@@ -1,4 +1,4 @@
-//! What a click does, and the wheel.
+//! Mouse clicks and the wheel.
 
 use chatty_view::{Action, ConversationId};
 use crossterm::event::{MouseButton, MouseEvent, MouseEventKind};
@@ -9,10 +9,10 @@ use super::jump::JumpKey;
 use super::keys::{Do, Scroll};
 use super::own::{Drawn, Hit};
 
-/// Rows that one notch of the wheel scrolls.
+/// The rows scrolled per wheel notch.
 const WHEEL_ROWS: usize = 3;
 
-/// Carries out what the mouse did, with where things stand on the screen.
+/// Handles a mouse event, given the last frame's layout.
 pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do> {
     let scroll = match event.kind {
         MouseEventKind::ScrollUp => Some(Scroll::Up(WHEEL_ROWS)),
@@ -24,7 +24,7 @@ pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do
         let is_in_list = within(&drawn.list, event).is_some();
         return vec![if is_in_list { Do::List(scroll) } else { Do::Scroll(scroll) }];
     }
-    // A link lies within its line: the smallest place is meant.
+    // A link lies within its entry, so the smallest target wins.
     let hits = drawn.hits.iter().filter(|(place, _)| within(place, event).is_some());
     let hit = hits.min_by_key(|(place, _)| u32::from(place.width) * u32::from(place.height));
     match hit.map(|(_, hit)| hit) {
@@ -45,12 +45,12 @@ pub fn on_mouse(event: MouseEvent, drawn: &Drawn, editor: &mut Editor) -> Vec<Do
     }
 }
 
-/// Goes there, and closes the list that jumps, if the click was in it.
+/// Opens a conversation and closes the quick switcher, if it is open.
 fn go(conv: ConversationId) -> Vec<Do> {
     vec![Do::Jump(JumpKey::Close), Do::Act(Action::Open(conv))]
 }
 
-/// Where in the place the mouse is, if it is there.
+/// The mouse position relative to the area, if it is inside.
 fn within(place: &Rect, event: MouseEvent) -> Option<(u16, u16)> {
     let column = event.column.checked_sub(place.x).filter(|column| *column < place.width)?;
     let row = event.row.checked_sub(place.y).filter(|row| *row < place.height)?;
@@ -76,7 +76,7 @@ mod tests {
         MouseEvent { kind, column, row, modifiers: KeyModifiers::NONE }
     }
 
-    /// What a click does on a screen with one of each.
+    /// The actions for a click on a screen with one target of each kind.
     fn click(column: u16, row: u16, editor: &mut Editor) -> Vec<Do> {
         let link = "https://example.org/gale".to_owned();
         let hits = vec![
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn a_click_goes_to_the_conversation_or_the_person() {
+    fn click_opens_conversation_or_direct_message() {
         let close = || Do::Jump(JumpKey::Close);
         let editor = &mut Editor::default();
         assert_eq!(click(9, 1, editor), [close(), Do::Act(Action::Open(DECK))]);
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_opened_and_the_line_around_it_is_picked() {
+    fn click_opens_link_or_selects_surrounding_entry() {
         let editor = &mut Editor::default();
         assert_eq!(click(43, 2, editor), [Do::Open("https://example.org/gale".to_owned())]);
         assert_eq!(click(44, 2, editor), [Do::Pick(EntryId(7))]);
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_click_in_the_box_puts_the_cursor_there() {
+    fn click_in_composer_moves_cursor() {
         let mut editor = Editor::default();
         editor.set("anchor");
         editor.view(40, 2);

@@ -1,30 +1,30 @@
-//! How the terminal calls a person who looks elsewhere: the bell, a notification of the desktop, and the
-//! window's title.
+//! Notifies a user who is looking elsewhere, with the bell, a desktop notification and the window's
+//! title.
 
 use std::time::{Duration, Instant};
 
 use chatty_client::safe;
 use chatty_view::{ConversationId, ConversationSummary};
 
-/// Between two calls.
+/// The minimum interval between notifications.
 const APART: Duration = Duration::from_secs(2);
-/// Characters of a text in a notification.
+/// The maximum length of a notification's text, in characters.
 const CHARACTERS_MAX: usize = 200;
 
-/// The escape sequence by which a terminal notifies the desktop.
+/// The escape sequence with which a terminal shows a desktop notification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Form {
-    /// One text.
+    /// A single text.
     Osc9,
     /// A title and a text.
     Osc777,
-    /// The same by kitty's protocol.
+    /// A title and a text, in kitty's protocol.
     Osc99,
 }
 
-/// Which terminals know which one: a variable of the environment, and how it begins. First what the
-/// terminal itself says; the other variables are inherited by terminals that are started from it, but
-/// are all that is left within tmux.
+/// The protocol of each known terminal, by environment variable and value prefix. Variables that
+/// the terminal always sets come first. The others are inherited by terminals started from it, but
+/// are all that remains inside tmux.
 const KNOWN: &[(&str, &str, Form)] = &[
     ("TERM", "xterm-kitty", Form::Osc99),
     ("TERM", "xterm-ghostty", Form::Osc777),
@@ -39,39 +39,39 @@ const KNOWN: &[(&str, &str, Form)] = &[
     ("VTE_VERSION", "", Form::Osc777),
 ];
 
-/// Whether the person has the terminal in front.
+/// Whether the terminal's window has the focus.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Focus {
-    /// It is in front, or does not tell.
+    /// It has the focus, or doesn't report it.
     Here,
-    /// Another window is.
+    /// Another window has the focus.
     Elsewhere,
 }
 
-/// A line that calls.
+/// A message to notify the user of.
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
-    /// Where it was said.
+    /// Its conversation.
     pub conv: ConversationId,
-    /// What is on the screen.
+    /// The active conversation.
     pub front: Option<ConversationId>,
-    /// Who says it, and where.
+    /// Its author and room.
     pub title: &'a str,
-    /// What.
+    /// Its text.
     pub text: &'a str,
 }
 
-/// See the module. Its answers are to be written to the terminal as they are.
+/// Builds the escape sequences for notifications. Write its results to the terminal unchanged.
 #[derive(Debug)]
 pub struct Notifier {
-    /// `None`: only the bell.
+    /// `None` means only the bell.
     form: Option<Form>,
     is_in_tmux: bool,
-    /// The console of Linux would print the title.
+    /// The Linux console would print a title as text.
     has_title: bool,
     focus: Focus,
     last: Option<Instant>,
-    /// Calls in the title, as it was last told.
+    /// The mention count that is currently in the title.
     calls: Option<usize>,
 }
 
@@ -96,19 +96,19 @@ impl Notifier {
         }
     }
 
-    /// The terminal came in front, or went.
+    /// Records a change of focus.
     pub fn on_focus(&mut self, focus: Focus) {
         self.focus = focus;
     }
 
-    /// Calls the person, unless the line is on the screen in front, or the last call was a moment ago.
+    /// Notifies the user, unless they are looking at the conversation or were notified just now.
     pub fn call(&mut self, now: Instant, call: &Call<'_>) -> Option<String> {
         let is_seen = self.focus == Focus::Here && call.front == Some(call.conv);
         if is_seen || self.last.is_some_and(|last| now.duration_since(last) < APART) {
             return None;
         }
         self.last = Some(now);
-        // A semicolon ends the title, and after a number makes another command of it.
+        // A semicolon would end the title, and after a number would form a different command.
         let (title, text) = (clean(call.title).replace(';', ","), clean(call.text));
         let told = match self.form {
             None => String::new(),
@@ -119,14 +119,14 @@ impl Notifier {
             ),
         };
         Some(if self.is_in_tmux && !told.is_empty() {
-            // tmux hands this on to its terminal if `allow-passthrough` is on.
+            // tmux forwards this to its terminal if `allow-passthrough` is on.
             format!("\x07\x1bPtmux;{}\x1b\\", told.replace('\x1b', "\x1b\x1b"))
         } else {
             format!("\x07{told}")
         })
     }
 
-    /// The window's title, with the number of lines that call, if it changed.
+    /// Sets the window's title with the mention count, if that has changed.
     pub fn title(&mut self, list: &[ConversationSummary]) -> Option<String> {
         let calls: usize = list.iter().map(|entry| usize::from(entry.mentions)).sum();
         if !self.has_title || self.calls == Some(calls) {
@@ -137,13 +137,13 @@ impl Notifier {
         Some(format!("\x1b]2;{count}chatty\x07"))
     }
 
-    /// The shell had the terminal: the title is to be told again.
+    /// Forces a title update, because the shell had the terminal.
     pub fn on_resume(&mut self) {
         self.calls = None;
     }
 }
 
-/// The beginning of a text, without anything that steers a terminal.
+/// Truncates a text and removes its control characters.
 fn clean(text: &str) -> String {
     let safe = safe::one_line(text);
     safe.chars().filter(|c| *c != '\u{fffd}').take(CHARACTERS_MAX).collect()
@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn each_terminal_is_told_in_its_own_way_and_nothing_steers_it() {
+    fn each_terminal_gets_its_protocol_with_sanitized_text() {
         let rung = |text: &str| Some(format!("\x07{text}"));
         assert_eq!(told(&[("TERM", "xterm-256color")]), rung(""));
         let iterm = told(&[("TERM", "xterm-256color"), ("TERM_PROGRAM", "iTerm.app")]);
@@ -186,14 +186,14 @@ mod tests {
     }
 
     #[test]
-    fn tmux_hands_a_notification_on() {
+    fn tmux_gets_passthrough_sequence() {
         let variables = [("TERM", "tmux-256color"), ("TMUX", "/tmp/x"), ("LC_TERMINAL", "iTerm2")];
         let wrapped = "\x07\x1bPtmux;\x1b\x1b]9;cook,galley: soup[2J!\x07\x1b\\";
         assert_eq!(told(&variables).as_deref(), Some(wrapped));
     }
 
     #[test]
-    fn what_is_before_the_eyes_calls_nobody() {
+    fn visible_conversation_does_not_notify() {
         let (mut notifier, now) = (notifier(&[]), Instant::now());
         assert_eq!(notifier.call(now, &call(DECK)), None);
         notifier.on_focus(Focus::Elsewhere);
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn two_calls_are_two_seconds_apart() {
+    fn notifications_are_two_seconds_apart() {
         let (mut notifier, now) = (notifier(&[]), Instant::now());
         let mut is_called =
             |ms| notifier.call(now + Duration::from_millis(ms), &call(GALLEY)).is_some();
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn the_title_counts_the_calls_and_is_told_when_it_changes() {
+    fn title_shows_mention_count_and_updates_on_change() {
         let entry = |calls| {
             fixture!(ConversationSummary {
                 id: DECK,

@@ -1,5 +1,5 @@
-//! What passes between the run loop and the drawing: what the terminal keeps itself, and where things stand
-//! on the screen. All else comes from the view.
+//! The types shared by the event loop and the drawing code: the terminal's own state, and the
+//! layout of a frame. Everything else comes from the view.
 
 use chatty_core::id::AccountId;
 use chatty_view::{ConversationId, EntryId};
@@ -12,73 +12,73 @@ use super::help::Help;
 use super::jump::{self, Row};
 use super::keys::Leaving;
 
-/// What the terminal keeps itself.
+/// The terminal's own state, as needed for drawing.
 pub struct Own<'a> {
-    /// The box, as it is being written.
+    /// The composer's contents.
     pub boxed: Boxed,
-    /// The list to jump from, while it is open.
+    /// The quick switcher, while it is open.
     pub jump: Option<&'a Jump>,
-    /// Where the keys go.
+    /// What receives the keys.
     pub focus: Focus,
-    /// Whether the person was asked to press Ctrl-C once more.
+    /// Whether the user was asked to press Ctrl-C again.
     pub leaving: Leaving,
-    /// How far back one has scrolled within the lowest line: see [`Place::lift`].
+    /// The scroll offset within the bottom entry: see [`ScrollPosition::rows_below`].
     pub lift: u16,
-    /// Whether the first new line was on the screen before.
+    /// Whether the first unread entry has been on the screen.
     pub knows_new: bool,
-    /// How time is written.
+    /// The time zone for displayed times.
     pub zone: &'a Zone,
-    /// What stands beside the lines.
+    /// Whether the sidebars are shown.
     pub sides: Sides,
-    /// From which row on the list is seen; `None`: around the conversation in front.
+    /// The first visible row of the conversation list. `None` shows the active conversation's page.
     pub list_from: Option<usize>,
     /// The help, while it is open.
     pub help: Option<&'a Help>,
 }
 
-/// What stands beside the lines.
+/// Whether the sidebars are shown beside the timeline.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Sides {
-    /// The list and the people, if there is room.
+    /// The conversation list and the member list are shown if they fit.
     #[default]
     Shown,
-    /// Nothing: whoever selects several rows with the mouse gets the text alone.
+    /// Hidden, so that selecting several rows with the mouse copies only the messages.
     Away,
 }
 
-/// The text in the box, broken into rows of at most `draw::box_width` columns.
+/// The composer's text, wrapped to at most `draw::composer_width` columns.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Boxed {
-    /// All of them: which ones are seen is decided by the drawing.
+    /// All rows. The drawing code decides which are visible.
     pub rows: Vec<String>,
-    /// Column and row of the cursor. It may stand behind a full row.
+    /// The cursor's column and row. It may be just after a full row.
     pub cursor: (u16, u16),
 }
 
-/// The list to jump from.
+/// The quick switcher, ready to draw.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Jump {
-    /// What was typed.
+    /// The query.
     pub typed: String,
-    /// What it may mean, the likeliest first.
+    /// The matches, best first.
     pub found: Vec<Found>,
-    /// Which of them is chosen.
+    /// The index of the selected match.
     pub at: usize,
 }
 
-/// A row of it.
+/// A row of the quick switcher.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Found {
-    /// How it is written.
+    /// Its text.
     pub label: String,
-    /// Lines in it that I have not seen.
+    /// The number of unread messages.
     pub unread: u8,
-    /// Lines that call me.
+    /// The number of mentions.
     pub calls: u8,
 }
 
 impl Jump {
-    /// The open list, in words.
+    /// Builds the labels for an open switcher.
     pub fn of(open: &jump::Jump) -> Self {
         let row = |row: Row<'_>| match row {
             Row::Known(entry) => {
@@ -99,34 +99,34 @@ impl Jump {
     }
 }
 
-/// Where the keys go.
+/// What receives the keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Focus {
-    /// Into the box.
+    /// The composer.
     #[default]
     Box,
-    /// To a line, to say it again or take it away.
+    /// An entry, to retry or dismiss it.
     Line(EntryId),
 }
 
-/// A place to look from. Lines can be higher than the screen, so it is finer than a line.
+/// A scroll position. It has row precision, because an entry can be taller than the screen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// The lowest line seen.
+    /// The bottom visible entry.
     pub line: EntryId,
-    /// How many of its rows are below the edge.
+    /// How many of its rows are below the bottom edge.
     pub lift: u16,
 }
 
-/// Where the new lines begin.
+/// Where the unread entries start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum New {
-    /// Nowhere, or below what is seen.
+    /// Nowhere, or below the visible entries.
     #[default]
     Nowhere,
-    /// With this line, which is on the screen.
+    /// At this entry, which is on the screen.
     Here(EntryId),
-    /// Above what is seen.
+    /// Above the visible entries.
     Above,
 }
 
@@ -135,58 +135,58 @@ pub enum New {
 pub enum Hit {
     /// A conversation.
     Conversation(ConversationId),
-    /// That row of the list to jump from.
+    /// This row of the quick switcher.
     Found(usize),
-    /// A line.
+    /// A timeline entry.
     Line(EntryId),
-    /// An address to open.
+    /// A URL to open.
     Link(String),
-    /// Somebody.
+    /// A user.
     Person(AccountId),
-    /// The way back to the newest line.
+    /// The indicator that scrolls to the newest entry.
     Newest,
-    /// The way to the first new line.
+    /// The indicator that scrolls to the first unread entry.
     FirstNew,
 }
 
-/// Where things stand on the screen.
+/// The layout of a drawn frame.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Drawn {
-    /// The cursor; `None`: there is none.
+    /// The cursor's position, if it is shown.
     pub cursor: Option<Position>,
-    /// The lowest line whose end is seen: all up to it was on the screen.
+    /// The lowest entry whose end is visible. Everything up to it has been on the screen.
     pub lowest: Option<EntryId>,
-    /// The highest line of which anything is seen.
+    /// The highest entry that is at least partly visible.
     pub highest: Option<EntryId>,
-    /// Where the new lines begin.
+    /// Where the unread entries start.
     pub new: New,
-    /// Where the list is.
+    /// The area of the conversation list.
     pub list: Rect,
-    /// Its first row that is seen.
+    /// Its first visible row.
     pub list_from: usize,
-    /// Where the text of the box is.
+    /// The area of the composer's text.
     pub boxed: Rect,
-    /// How many rows there are for lines. More lines than this can't be seen, so ask for no more.
+    /// The timeline's height. No more entries than this can be visible, so request no more.
     pub fits: u16,
-    /// For each row of the lines, from top to bottom, where to look from so that it becomes the lowest one:
-    /// the first is a page back.
+    /// For each timeline row, from top to bottom, the scroll position that makes it the bottom row.
+    /// The first is one page up.
     pub rows: Vec<Place>,
-    /// The first row of the help that is seen.
+    /// The first visible row of the help.
     pub help_at: usize,
-    /// What can be clicked. What comes later lies on top.
+    /// The click targets. Later ones are on top.
     pub hits: Vec<(Rect, Hit)>,
 }
 
-/// How time is written: as the clocks here show it.
+/// The local time zone, for displaying times.
 pub struct Zone(pub TimeZone);
 
 impl Zone {
-    /// By `$TZ`, else by the system's setting.
+    /// From `$TZ`, else the system's setting.
     pub fn here() -> Self {
         Self(TimeZone::try_system().unwrap_or(TimeZone::UTC))
     }
 
-    /// The day of a moment in unix milliseconds.
+    /// The date of a time in Unix milliseconds.
     pub fn day(&self, unix_ms: u64) -> Date {
         self.0.to_datetime(timestamp(unix_ms)).date()
     }
@@ -197,20 +197,20 @@ impl Zone {
     }
 }
 
-/// A server's clock can say anything.
+/// Saturates, because a server's clock can have any value.
 fn timestamp(unix_ms: u64) -> Timestamp {
     let told = i64::try_from(unix_ms).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     told.unwrap_or(Timestamp::MAX)
 }
 
-/// `Friday, 18 December`, with the year if it is another than today's.
+/// `Friday, 18 December`, with the year if it is not the current one.
 pub fn day_name(day: Date, today: Option<Date>) -> String {
     let is_this_year = today.is_none_or(|today| today.year() == day.year());
     let form = if is_this_year { "%A, %-d %B" } else { "%A, %-d %B %Y" };
     day.strftime(form).to_string()
 }
 
-/// How long something lasts, in its largest unit: `12s`, `20m`, `3h`, `5d`.
+/// Formats a duration in its largest unit: `12s`, `20m`, `3h`, `5d`.
 pub fn lasting(ms: u64) -> String {
     match ms / 1000 {
         seconds @ 0..60 => format!("{seconds}s"),
@@ -225,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn time_is_told_by_the_clocks_here() {
+    fn times_use_local_zone() {
         let zone = Zone(TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap());
         // 23:30 UTC on 17 December 2026.
         let late = 1_797_550_200_000;
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn how_long_something_lasts_is_told_in_its_largest_unit() {
+    fn duration_uses_largest_unit() {
         let told = [59, 60, 7199, 7200, 86_400].map(|seconds| lasting(seconds * 1000));
         assert_eq!(told, ["59s", "1m", "1h", "2h", "1d"]);
     }

@@ -1,12 +1,12 @@
-//! Picking a line: to say it again, or to take it away.
+//! Selecting a failed message to retry or dismiss it.
 
 use chatty_view::{Action, DeliveryState, EntryId, TimelineEntry};
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::own::Focus;
 
-/// What a key does while a line is picked, and where the keys go then; `None`: it is for the box, as if no line
-/// were.
+/// Handles a key while an entry is selected. Returns the new focus and an optional action, or
+/// `None` if the key is for the composer.
 pub fn on_key(
     key: KeyEvent,
     lines: &[TimelineEntry],
@@ -24,13 +24,13 @@ pub fn on_key(
     })
 }
 
-/// The last line that was not said, if there is one: with others there is nothing to do.
+/// Selects the last failed message, if there is one. Other entries have no actions.
 pub fn first(lines: &[TimelineEntry]) -> Focus {
     let found = lines.iter().rev().find(|line| is_unsaid(line));
     found.map_or(Focus::Box, |line| Focus::Line(line.id))
 }
 
-/// A line that was clicked, if it was not said.
+/// Selects the clicked entry, if it is a failed message.
 pub fn clicked(lines: &[TimelineEntry], clicked: EntryId) -> Focus {
     let found = lines.iter().find(|line| line.id == clicked && is_unsaid(line));
     found.map_or(Focus::Box, |line| Focus::Line(line.id))
@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_was_not_said_is_picked_first_and_said_again_by_enter() {
+    fn failed_message_is_selected_first_and_enter_retries() {
         let lines = lines();
         assert_eq!(first(&lines), Focus::Line(EntryId(2)));
         let press =

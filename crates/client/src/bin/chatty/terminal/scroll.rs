@@ -1,4 +1,4 @@
-//! Looking back: from where one looks after a step up or down.
+//! Scrolling the timeline: computes the position after a step up or down.
 
 use chatty_view::{Action, EntryId, Snapshot, Viewport};
 use ratatui::buffer::Buffer;
@@ -7,7 +7,7 @@ use super::keys::Scroll;
 use super::own::{Boxed, Drawn, Focus, Own, Place};
 use super::{Session, draw};
 
-/// Rows that stay on the screen when one turns a page.
+/// The rows that stay visible when paging.
 const OVERLAP: usize = 2;
 
 impl Session {
@@ -24,7 +24,7 @@ impl Session {
             Scroll::Down(rows) => self.down(rows),
             Scroll::PageDown => self.down(page),
             Scroll::Oldest => {
-                // The first page that is here; more comes when one looks at it.
+                // Go to the first loaded page. More is loaded once it is visible.
                 let line = self.view.below(None, usize::from(self.drawn.fits));
                 self.upto = line.map(|line| Place { line, lift: 0 });
                 self.view.act(Action::LoadOlder);
@@ -36,8 +36,8 @@ impl Session {
         }
     }
 
-    /// What is seen from where one looks. That place is gone when another conversation came in front, or its lines
-    /// were read anew.
+    /// The snapshot at the scroll position. The position is reset if another conversation became
+    /// active or the timeline was reloaded.
     pub(super) fn look_on(&mut self, lines: usize) -> Snapshot {
         if self.seeks_new
             && let Some(line) = self.look(1).active.and_then(|front| front.first_unread)
@@ -55,7 +55,7 @@ impl Session {
         self.look(lines)
     }
 
-    /// Puts the first row of a line, or what stands above it, near the top of the screen.
+    /// Scrolls so that an entry's first row, or its separator, is near the top.
     fn go_to_new(&mut self, line: EntryId) {
         let first_row = Place { line, lift: u16::MAX };
         self.upto = self.draw_aside(Some(first_row)).rows.last().copied();
@@ -70,7 +70,7 @@ impl Session {
         }
     }
 
-    /// Finds the place so many rows below by drawing what is there, lines being of any height.
+    /// Entries vary in height, so this finds the position `rows` below by drawing off screen.
     fn down(&mut self, rows: usize) {
         let Some(now) = self.upto else { return };
         let mut lines = rows;

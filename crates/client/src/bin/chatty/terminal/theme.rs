@@ -1,44 +1,46 @@
-//! Colours, and what stands for them where there are none.
+//! Colours, and their substitutes when colours are off.
 //!
-//! On dark ground they are the terminal's own sixteen, so its palette rules. Quiet is `dim` and no grey: in some
-//! palettes the grey is the background. Names have eight colours, none of them warm, for warm is what calls me. Without
-//! colours, what has news or calls is bold, where I am is reversed, and every sign stays as it is.
+//! On a dark background, the terminal's own sixteen colours are used, so its palette applies.
+//! Secondary text is `dim` rather than grey, because grey is the background in some palettes. Names
+//! have eight colours, none of them warm, since warm colours mean a mention. Without colours,
+//! unread items and mentions are bold, the active item is reversed, and all symbols stay the same.
 
 use ratatui::style::{Color, Modifier, Style};
 
 use super::ground::Ground;
 
-/// How things look.
+/// The styles of the interface.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Theme {
-    /// The colours of names; none: they have none.
+    /// The colours for names. Empty if names are not coloured.
     pub names: &'static [Color],
-    /// What is there to be found, not to be read at once.
+    /// Secondary information.
     pub soft: Style,
-    /// Where I am.
+    /// The accent, which marks the user's current location.
     pub accent: Style,
-    /// What has news.
+    /// Anything with unread messages.
     pub news: Style,
-    /// What calls me.
+    /// Mentions and warnings.
     pub call: Style,
-    /// What is in front, in a list.
+    /// The active item in a list.
     pub front: Style,
-    /// An address. Always underlined: `draw/sheet.rs` relies on that.
+    /// A link. It must be underlined: `draw/canvas.rs` relies on that.
     pub link: Style,
-    /// Whether the terminal is told where links lead.
+    /// Whether hyperlinks are emitted.
     pub links: Links,
 }
 
-/// Whether the terminal is told where links lead (OSC 8), so that it opens them whole however they are broken.
+/// Whether links are emitted as OSC 8 hyperlinks, so that the terminal opens the whole URL even if
+/// it is wrapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Links {
-    /// It is. Who does not know this passes over it.
+    /// They are. Terminals without support ignore them.
     Told,
-    /// It is not: it would write it on the screen.
+    /// They are not, because the terminal would print the sequence.
     Plain,
 }
 
-/// Names on dark ground. The terminal's own text colour is the last, for that can always be read.
+/// Name colours on a dark background. The last is the terminal's default, which is always readable.
 const ON_DARK: [Color; 8] = [
     Color::Green,
     Color::Cyan,
@@ -50,8 +52,9 @@ const ON_DARK: [Color; 8] = [
     Color::Reset,
 ];
 
-/// Names on light ground: green, teal, blue, purple, magenta, violet and grey of the 256 colours, which are the same
-/// everywhere. Of the sixteen, most terminals show green and cyan too pale to be read there.
+/// Name colours on a light background: green, teal, blue, purple, magenta, violet and grey from the
+/// 256-colour palette, which is the same everywhere. In the sixteen-colour palette, green and cyan
+/// are usually too pale.
 const ON_LIGHT: [Color; 8] = [
     Color::Indexed(22),
     Color::Indexed(23),
@@ -67,9 +70,9 @@ const SOFT: Style = Style::new().add_modifier(Modifier::DIM);
 const BOLD: Style = Style::new().add_modifier(Modifier::BOLD);
 
 impl Theme {
-    /// For dark ground.
+    /// For a dark background.
     pub const DARK: Self = Self::coloured(&ON_DARK, Color::Cyan, Color::LightRed);
-    /// For light ground.
+    /// For a light background.
     pub const LIGHT: Self = Self::coloured(&ON_LIGHT, Color::Indexed(25), Color::Indexed(124));
     /// Without colours.
     pub const PLAIN: Self = Self {
@@ -96,8 +99,8 @@ impl Theme {
         }
     }
 
-    /// By what the environment says: `NO_COLOR` (<https://no-color.org>), `COLORFGBG`, which many terminals
-    /// set to the colours of text and ground, and `TERM`.
+    /// Chooses the theme from `NO_COLOR` (<https://no-color.org>), `TERM`, and `COLORFGBG`, which
+    /// many terminals set to their text and background colours.
     pub fn told(variable: impl Fn(&str) -> Option<String>) -> Self {
         let is_plain = variable("NO_COLOR").is_some_and(|value| !value.is_empty());
         let ground: Option<u8> =
@@ -114,7 +117,7 @@ impl Theme {
         theme
     }
 
-    /// The same on the ground that the terminal has. Without colours it looks the same on both.
+    /// Adapts the theme to the terminal's background. The colourless theme suits both.
     pub fn on(self, ground: Ground) -> Self {
         let theme = match ground {
             _ if self.names.is_empty() => self,
@@ -124,20 +127,20 @@ impl Theme {
         Self { links: self.links, ..theme }
     }
 
-    /// A name, in the colour that it has in every session.
+    /// The style of a name, whose colour is the same in every session.
     pub fn name(&self, nick: &str) -> Style {
         let [first, ..] = sum(&nick.to_lowercase()).to_be_bytes();
         let colour = self.names.get(usize::from(first) % self.names.len().max(1));
         colour.map_or(Style::new(), |colour| Style::new().fg(*colour))
     }
 
-    /// The same where he speaks.
+    /// The style of a name as a message's author.
     pub fn speaker(&self, nick: &str) -> Style {
         self.name(nick).patch(BOLD)
     }
 }
 
-/// A number that stands for a text in every session (FNV-1a).
+/// A hash that is the same in every session (FNV-1a).
 pub fn sum(text: &str) -> u32 {
     let add = |sum: u32, byte: u8| (sum ^ u32::from(byte)).wrapping_mul(0x0100_0193);
     text.bytes().fold(0x811c_9dc5, add)
@@ -158,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn the_environment_tells_ground_colours_and_links() {
+    fn environment_selects_background_colours_and_links() {
         let told = |set: &[(&str, &str)]| {
             let value = |name: &str| set.iter().find(|(known, _)| *known == name);
             Theme::told(|name| value(name).map(|(_, value)| (*value).to_owned()))
@@ -171,14 +174,14 @@ mod tests {
     }
 
     #[test]
-    fn what_the_terminal_tells_of_its_ground_counts_and_no_colours_stay_none() {
+    fn reported_background_overrides_theme_unless_colourless() {
         let old = |theme| Theme { links: Links::Plain, ..theme };
         assert_eq!(old(Theme::DARK).on(Ground::Light), old(Theme::LIGHT));
         assert_eq!(Theme::LIGHT.on(Ground::Dark), Theme::DARK);
         assert_eq!(Theme::PLAIN.on(Ground::Light), Theme::PLAIN);
     }
 
-    /// The light of one of the 216 colours, by which contrast is measured (WCAG 2).
+    /// The relative luminance (WCAG 2) of one of the 216 palette colours.
     fn light(colour: u8) -> f64 {
         let steps = [0.0, 95.0, 135.0, 175.0, 215.0, 255.0f64];
         let share = |nth: u8| ((steps[usize::from(nth % 6)] / 255.0 + 0.055) / 1.055).powf(2.4);
@@ -187,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn names_and_calls_can_be_read_on_light_ground() {
+    fn names_and_alerts_have_contrast_on_light_background() {
         let Theme { names, accent, call, .. } = Theme::LIGHT;
         for colour in names.iter().copied().chain(accent.fg).chain(call.fg) {
             if let Color::Indexed(colour @ 16..=231) = colour {

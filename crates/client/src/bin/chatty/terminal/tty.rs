@@ -1,5 +1,5 @@
-//! The terminal as a full-screen program needs it, and afterwards as it was: also after a panic, a signal,
-//! or while the shell has it.
+//! Sets the terminal up for full-screen use and restores it afterwards, including after a panic or
+//! a signal, and while suspended.
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io::{self, Write as _};
@@ -16,54 +16,57 @@ use tokio::sync::mpsc;
 
 use crate::out;
 
-/// Keys, pastes and clicks that wait; more of them wait in the terminal.
+/// The capacity of the input queue. Further input waits in the terminal.
 const EVENTS_MAX: usize = 256;
-/// How soon the thread that reads notices that nobody listens.
+/// How often the reader thread checks whether the receiver is gone.
 const POLL: Duration = Duration::from_millis(100);
-/// Panics told after the screen was left.
+/// The maximum number of panic messages printed after leaving the screen.
 const PANICS_MAX: usize = 8;
-/// Columns and rows of a terminal that tells none: a serial line, `expect`, some containers.
+/// The size assumed for a terminal that reports none, such as a serial line, `expect` or some
+/// containers.
 const USUAL: (u16, u16) = (80, 24);
 
-/// In this order: no line breaks of the terminal's own; the second screen; the title put aside; pastes marked; focus told; clicks and the wheel
-/// told, but no movements; Shift-Enter and its like told apart (kitty's protocol; a terminal that lacks it
-/// ignores this, or prints it, so the screen is cleared last).
+/// In order: disable line wrap, enter the alternate screen, save the title, enable bracketed paste,
+/// focus reporting, and click and wheel reporting without motion, then kitty's keyboard protocol to
+/// distinguish keys like Shift-Enter. A terminal without that protocol ignores or prints the
+/// sequence, so the screen is cleared last.
 const ENTER: &str = "\x1b[?7l\x1b[?1049h\x1b[22;2t\x1b[?2004h\x1b[?1004h\x1b[?1000h\x1b[?1006h\x1b[>5u\x1b[2J\x1b[H";
-/// Clicks and the wheel are the terminal's own for a while, and the program's again.
+/// Disable and re-enable mouse reporting.
 pub const MOUSE_GOES: &str = "\x1b[?1000l";
 pub const MOUSE_COMES: &str = "\x1b[?1000h";
-/// The reverse, after what drawing may have left: a frame half shown, colours, no cursor, no line breaks.
+/// Reverses `ENTER`, after resetting what drawing may have left: an open frame, colours, a hidden
+/// cursor and disabled line wrap.
 const LEAVE: &str = "\x1b[?2026l\x1b[0m\x1b[?25h\x1b[?7h\
     \x1b[<u\x1b[?1006l\x1b[?1000l\x1b[?1004l\x1b[?2004l\x1b[23;2t\x1b[2J\x1b[H\x1b[?1049l";
 
-/// Panics that wait until the screen is left; `None`: the screen is the shell's.
+/// Panic messages held until the screen is left. `None` while not in full-screen mode.
 static PANICS: Mutex<Option<Vec<String>>> = Mutex::new(None);
 
-/// The full screen. Dropped, it gives the terminal back.
+/// A guard for full-screen mode. Dropping it restores the terminal.
 #[derive(Debug)]
 pub struct Tty(());
 
 impl Tty {
-    /// Takes the terminal.
+    /// Enters full-screen mode.
     ///
     /// # Errors
-    /// If there is none.
+    /// There is no terminal.
     pub fn enter() -> io::Result<Self> {
         hold_panics();
         terminal::enable_raw_mode()?;
-        // From here on it is given back, also if the rest fails.
+        // From here on the terminal is restored even if the rest fails.
         let tty = Self(());
         begin()?;
         Ok(tty)
     }
 
-    /// Gives the terminal to the shell and stops, until the shell's `fg`. Without a shell that could do
-    /// that, nothing happens.
+    /// Restores the terminal and stops the process until the shell's `fg`. Does nothing without a
+    /// job-control shell.
     ///
     /// # Errors
-    /// If the terminal is gone.
+    /// The terminal is gone.
     pub fn suspend(&mut self) -> io::Result<()> {
-        // A shell gives each job a group of its own; here the program runs instead of one.
+        // A shell gives each job its own process group. Here the program runs in place of a shell.
         if getsid(None)? == getpgrp() {
             return Ok(());
         }
@@ -72,10 +75,11 @@ impl Tty {
         begin()
     }
 
-    /// Takes the terminal again after [`Told::Resumed`]: the shell had it. Everything is to be drawn anew.
+    /// Re-enters full-screen mode after [`SignalEvent::Resumed`]. The caller must redraw
+    /// everything.
     ///
     /// # Errors
-    /// If the terminal is gone.
+    /// The terminal is gone.
     pub fn resume(&mut self) -> io::Result<()> {
         end();
         begin()
@@ -95,7 +99,7 @@ fn begin() -> io::Result<()> {
 }
 
 fn end() {
-    // The terminal may be gone; then there is nothing to give back.
+    // The terminal may be gone, in which case there is nothing to restore.
     let _ = write(LEAVE);
     let _ = terminal::disable_raw_mode();
     let told = panics().take().unwrap_or_default();
@@ -112,7 +116,8 @@ fn panics() -> MutexGuard<'static, Option<Vec<String>>> {
     PANICS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Keeps what a panic says until it can be read. A panic in a task ends only the task: the screen stays.
+/// Holds panic messages until they can be read. A panic in a task ends only that task, and the
+/// screen stays.
 fn hold_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -128,7 +133,8 @@ fn hold_panics() {
     });
 }
 
-/// Whether the text waits for the end of the full screen. Of many panics the first ones are kept.
+/// Holds the text if full-screen mode is active, and returns whether it is. Only the first few
+/// panics are kept.
 fn hold(panic: String) -> bool {
     let mut panics = panics();
     let Some(held) = panics.as_mut() else { return false };
@@ -148,7 +154,7 @@ fn known((columns, rows): (u16, u16)) -> (u16, u16) {
     (or(columns, USUAL.0), or(rows, USUAL.1))
 }
 
-/// Reads the terminal in a thread of its own, until nobody listens.
+/// Reads terminal events on a separate thread until the receiver is dropped.
 pub fn events() -> mpsc::Receiver<Event> {
     let (to, from) = mpsc::channel(EVENTS_MAX);
     std::thread::spawn(move || {
@@ -170,7 +176,7 @@ pub fn events() -> mpsc::Receiver<Event> {
 /// What a signal asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Told {
-    /// Leave: the terminal is closed, or somebody ended the program.
+    /// Quit, because the terminal was closed or the program was told to terminate.
     End,
     /// [`Tty::suspend`].
     Suspend,
@@ -178,7 +184,8 @@ pub enum Told {
     Resumed,
 }
 
-/// The signals of a program that has the terminal. While this listens, none ends the program by itself.
+/// The signal handlers of the full-screen program. While they exist, these signals don't terminate
+/// the process.
 #[derive(Debug)]
 pub struct Signals {
     interrupt: Stream,
@@ -190,10 +197,10 @@ pub struct Signals {
 }
 
 impl Signals {
-    /// Begins to listen.
+    /// Installs the handlers.
     ///
     /// # Errors
-    /// If the system does not allow it.
+    /// The system refuses.
     pub fn new() -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
@@ -205,7 +212,7 @@ impl Signals {
         })
     }
 
-    /// Waits for the next one. Nothing is lost if the wait is given up.
+    /// Waits for the next signal. Cancel-safe.
     pub async fn next(&mut self) -> Told {
         tokio::select! {
             _ = self.interrupt.recv() => Told::End,
@@ -222,14 +229,14 @@ impl Signals {
 mod tests {
     use super::*;
 
-    /// The modes that a text switches, in its order.
+    /// The modes that a sequence sets or resets, in order.
     fn switched(text: &str, to: char) -> Vec<&str> {
         let modes = text.split("\x1b[?").skip(1);
         modes.filter_map(|mode| mode.split('\x1b').next()?.strip_suffix(to)).collect()
     }
 
     #[test]
-    fn every_mode_is_taken_back_in_reverse() {
+    fn every_mode_is_reset_in_reverse_order() {
         let mut begun = switched(ENTER, 'h');
         begun.reverse();
         assert_eq!(begun, ["1006", "1000", "1004", "2004", "1049"]);
@@ -240,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_that_tells_no_size_has_80_columns_and_24_rows() {
+    fn missing_size_defaults_to_80_by_24() {
         assert_eq!(known((0, 0)), (80, 24));
         assert_eq!(known((132, 0)), (132, 24));
         assert_eq!(known((8, 3)), (8, 3), "a small one is small");

@@ -1,14 +1,14 @@
-//! Text in cells: how wide it is, where it is cut, and how it goes on in the next row.
+//! Measuring, truncating and wrapping text in terminal cells.
 //!
-//! The unit is the cluster, what a person takes for one character: a letter with its marks, a hand with its
-//! colour, a family of four. Each takes the columns that ratatui counts for it as a whole, and a text takes the
-//! sum of its clusters. What takes none (marks of direction, a joiner alone) is left out: ratatui would drop it
-//! too, and it could only turn what stands beside it. Control characters are shown as `�`.
+//! The unit is the grapheme cluster, such as a letter with its accents, a hand with its skin tone,
+//! or a family emoji. Each has the width that ratatui gives it as a whole, and a text's width is
+//! the sum. Zero-width clusters (direction marks, a lone joiner) are omitted: ratatui would drop
+//! them too, and they could only reorder their neighbours. Control characters are shown as `�`.
 //!
-//! Nothing of ours is put into a text where it breaks, no hyphen and no indent: what is copied is what was said.
-//! An address that fits into a row is never broken. A longer one begins a row of its own and fills whole rows from
-//! the first column on, so that as much of it as possible stands together for a terminal that looks for addresses
-//! itself; one that is told where links lead (`theme::Links`) knows all of it anyway.
+//! Wrapping inserts no hyphens or indents, so copied text matches the message. A URL that fits in a
+//! row is never split. A longer one starts a new row and fills whole rows from the first column,
+//! which keeps as much as possible together for terminals that detect URLs themselves. Terminals
+//! that get hyperlinks (`theme::HyperlinkMode`) know the whole URL anyway.
 
 use std::borrow::Cow;
 
@@ -18,45 +18,46 @@ use unicode_segmentation::UnicodeSegmentation as _;
 
 use super::own::Hit;
 
-/// A piece of a row, in one look.
+/// A run of text with one style.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Piece<'a> {
-    /// What it says.
+    /// The text.
     pub text: Cow<'a, str>,
-    /// How it looks.
+    /// The style.
     pub style: Style,
-    /// What a click on it means.
+    /// The click target, if any.
     pub hit: Option<Hit>,
 }
 
 impl<'a> Piece<'a> {
-    /// A piece that can't be clicked.
+    /// A span that is not clickable.
     pub fn new(text: impl Into<Cow<'a, str>>, style: Style) -> Self {
         Self { text: text.into(), style, hit: None }
     }
 
-    /// The same to be clicked.
+    /// Makes the span clickable.
     pub fn with(mut self, hit: Hit) -> Self {
         self.hit = Some(hit);
         self
     }
 }
 
-/// Pieces side by side.
+/// The spans of one row.
 pub type Row<'a> = Vec<Piece<'a>>;
 
-/// Where a text goes on in the next row, as [`clusters`] tells it.
+/// A line break, as [`clusters`] yields it.
 pub const BREAK: &str = "\n";
-/// Columns of a tab.
+/// The width of a tab.
 const TAB: usize = 4;
-/// Most characters of a cluster that are shown. The longest signs have ten; letters can pile up marks for ever.
+/// The maximum number of characters shown per cluster. The longest emoji have ten, but a letter can
+/// have unlimited combining marks.
 const CLUSTER_MAX: usize = 16;
 /// No row begins with these.
 const CLOSING: &str = "、。，．・」』）】》！？：；ー";
 /// No row ends with these.
 const OPENING: &str = "「『（【《";
 
-/// The clusters of a text as they are shown, each with its columns: never 0, but for [`BREAK`].
+/// The displayed clusters of a text, each with its width. Only [`BREAK`] has width 0.
 pub fn clusters(text: &str) -> impl Iterator<Item = (&str, u16)> {
     let shown = text.graphemes(true).flat_map(|cluster| {
         let (shown, width, times) = match cluster {
@@ -75,20 +76,20 @@ pub fn clusters(text: &str) -> impl Iterator<Item = (&str, u16)> {
     shown.filter(|(shown, width)| *width > 0 || *shown == BREAK)
 }
 
-/// The columns of a text on one row.
+/// The width of a text on one row.
 pub fn columns(text: &str) -> u16 {
     clusters(text).fold(0u16, |sum, (_, width)| sum.saturating_add(width.max(1)))
 }
 
-/// The columns of a row.
+/// The width of a row.
 pub fn row_columns(row: &[Piece<'_>]) -> u16 {
     row.iter().fold(0u16, |sum, piece| sum.saturating_add(columns(&piece.text)))
 }
 
-/// A text on one row of so many columns. `…` stands for what does not fit.
+/// Fits a text on one row of this width, ending with `…` if it is truncated.
 pub fn cut(text: &str, room: u16) -> String {
     let (mut shown, mut used) = (String::new(), 0u16);
-    // Bytes that leave a column for the sign.
+    // The length in bytes that leaves one column for the ellipsis.
     let mut beside_sign = 0;
     for (cluster, width) in clusters(text) {
         let (cluster, width) = if cluster == BREAK { (" ", 1) } else { (cluster, width) };
@@ -109,17 +110,17 @@ pub fn cut(text: &str, room: u16) -> String {
     shown
 }
 
-/// A line across so many columns, with a text near its right end.
+/// A horizontal rule of this width, with a label near its right end.
 pub fn rule(text: &str, room: u16) -> String {
     let text = cut(text, room.saturating_sub(4));
     let dashes = room.saturating_sub(columns(&text).saturating_add(4));
     format!("{} {text} ──", "─".repeat(dashes.into()))
 }
 
-/// Breaks a text into rows of so many columns: between words, and where there are none between clusters. There
-/// is at least one row.
+/// Wraps text into rows of this width, between words if possible, otherwise between clusters.
+/// Returns at least one row.
 pub fn wrap<'a>(pieces: &[Piece<'a>], room: u16) -> Vec<Row<'a>> {
-    // Narrower than a wide character, no row could take one.
+    // A row must fit at least one wide character.
     let room = room.max(2);
     let mut text = Wrapping { pieces, room, rows: Vec::new(), row: Vec::new(), used: 0, end: 0 };
     for (at, piece) in pieces.iter().enumerate() {
@@ -144,7 +145,7 @@ pub fn wrap<'a>(pieces: &[Piece<'a>], room: u16) -> Vec<Row<'a>> {
     text.rows
 }
 
-/// A cluster of a row, and the piece it is of.
+/// A cluster in a row, and the index of its span.
 #[derive(Clone, Copy)]
 struct Bit<'p> {
     shown: &'p str,
@@ -157,10 +158,10 @@ struct Wrapping<'p, 'a> {
     pieces: &'p [Piece<'a>],
     room: u16,
     rows: Vec<Row<'a>>,
-    /// The row that is being filled, and its columns.
+    /// The row being filled, and its width.
     row: Vec<Bit<'p>>,
     used: u16,
-    /// How much of it stays when the next word does not fit; 0: it has but one word.
+    /// Where to break if the next word doesn't fit. 0 if the row has only one word.
     end: usize,
 }
 
@@ -169,7 +170,7 @@ impl<'p, 'a> Wrapping<'p, 'a> {
         let is_blank = bit.shown == " ";
         while self.used.saturating_add(bit.width) > self.room && !self.row.is_empty() {
             if is_blank {
-                // It would stand behind the edge, where nobody misses it.
+                // A space past the right edge is dropped.
                 self.end = self.row.len();
                 return;
             }
@@ -182,7 +183,8 @@ impl<'p, 'a> Wrapping<'p, 'a> {
         }
     }
 
-    /// An address stays whole if it can, with what is written close before it or without.
+    /// Breaks early so that a URL stays whole if possible, together with any text attached before
+    /// it.
     fn make_room_for_link(&mut self, link: u16) {
         let before =
             self.row.iter().skip(self.end).fold(0u16, |sum, bit| sum.saturating_add(bit.width));
@@ -193,8 +195,8 @@ impl<'p, 'a> Wrapping<'p, 'a> {
         }
     }
 
-    /// Whether a row may end before this cluster though no blank stands there: beside wide characters, which are
-    /// written without blanks.
+    /// Whether a row may break before this cluster without a space. That applies next to wide
+    /// characters, whose scripts use no spaces.
     fn may_end_before(&self, shown: &str, width: u16) -> bool {
         let Some(last) = self.row.last() else { return false };
         let begins = width > 1 && !CLOSING.contains(shown);
@@ -202,7 +204,7 @@ impl<'p, 'a> Wrapping<'p, 'a> {
         (begins || follows) && !OPENING.contains(last.shown)
     }
 
-    /// Ends the row behind so many of its clusters; the others begin the next one.
+    /// Ends the row after `keep` clusters. The rest start the next row.
     fn next_row(&mut self, keep: usize) {
         let rest = self.row.split_off(keep.min(self.row.len()));
         let ended = std::mem::replace(&mut self.row, rest);
@@ -212,7 +214,7 @@ impl<'p, 'a> Wrapping<'p, 'a> {
         self.end = 0;
     }
 
-    /// The pieces of a row, without the blanks at its end.
+    /// Joins a row's clusters into spans, without trailing spaces.
     fn joined(&self, row: &[Bit<'p>]) -> Row<'a> {
         let shown = row.iter().rposition(|bit| bit.shown != " ").map_or(0, |last| last + 1);
         let mut joined: Row<'a> = Vec::new();
@@ -271,7 +273,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_end_between_words_and_blanks_there_are_not_missed() {
+    fn rows_break_between_words_and_drop_spaces() {
         assert_eq!(rows(&[plain("two  words, and one")], 10), ["two", "words, and", "one"]);
         assert_eq!(rows(&[plain("abcdefgh ij")], 5), ["abcde", "fgh", "ij"]);
         assert_eq!(rows(&[plain("one\n\n  two\n")], 10), ["one", "", "  two"]);
@@ -279,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_is_whole_across_its_pieces() {
+    fn word_stays_whole_across_spans() {
         assert_eq!(
             rows(&[plain("dinner "), plain("@bosun"), plain(", now")], 13),
             ["dinner", "@bosun, now"]
@@ -287,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_whole_if_it_can_be_and_fills_whole_rows_if_not() {
+    fn url_stays_whole_or_fills_whole_rows() {
         let see = |address| rows(&[plain("see ("), link(address), plain(") now")], 12);
         assert_eq!(see("http://a.b"), ["see", "(http://a.b)", "now"]);
         assert_eq!(see("http://a.bcd"), ["see (", "http://a.bcd", ") now"]);
@@ -304,13 +306,13 @@ mod tests {
     }
 
     #[test]
-    fn what_steers_a_terminal_is_shown_and_not_sent() {
+    fn control_characters_are_replaced() {
         let shown: String = clusters("\u{1b}[2J\u{9b}a\tb").map(|(shown, _)| shown).collect();
         assert_eq!(shown, "\u{fffd}[2J\u{fffd}a    b");
     }
 
     #[test]
-    fn what_does_not_fit_is_cut_with_a_sign_that_does() {
+    fn overlong_text_is_truncated_with_ellipsis() {
         assert_eq!(
             ["watch", "watches", "日本語", "my watch"].map(|text| cut(text, 5)),
             ["watch", "watc…", "日本…", "my w…"]
@@ -319,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn code_keeps_its_blanks() {
+    fn code_keeps_its_spaces() {
         assert_eq!(wrap_code("if a:\n    bcdef", 6), ["if a:", "    bc", "def"]);
     }
 }

@@ -1,7 +1,8 @@
-//! Which room was meant by a name when something was written.
+//! Resolves a room name as of the time that something was written.
 //!
-//! Names change hands: the room `tea` is renamed to `coffee`, and somebody makes a new room `tea`. If a server died, a
-//! line from before that may come later. It belongs to the room that had the name when it was written.
+//! Names change hands: `tea` is renamed to `coffee`, and someone creates a new `tea`. After a
+//! server crash, a message from before that may arrive late. It belongs to the room that had the
+//! name when it was written.
 
 use super::{Claim, Holds, NOW};
 use crate::chat::rooms::Rooms;
@@ -9,37 +10,40 @@ use crate::store::register::RegisterKey;
 use crate::types::id::RoomId;
 use crate::types::name::fold;
 
-/// What a name meant at some moment.
+/// What a name referred to at some time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Meant {
     /// This room.
     Room(RoomId),
-    /// One that is deleted.
+    /// A room that has been deleted.
     Deleted,
-    /// None that ever was.
+    /// No room has ever had the name.
     Nothing,
 }
 
 impl Rooms {
-    /// Whether the name that finds this room may have meant another one. For nearly all rooms this is a quick look-up.
+    /// Whether this room's name may have referred to another room. This is a quick lookup for
+    /// nearly all rooms.
     pub fn shares_a_name(&self, room: RoomId) -> bool {
         let shared = &self.called.shared;
-        // A room that is not there yet may be the next of a deleted one.
+        // A room that does not exist yet may be the successor of a deleted one.
         !shared.is_empty()
             && (shared.contains(&room) || !self.registers.contains_key(&RegisterKey::Room(room)))
     }
 
-    /// The rooms that have or had a name, but for deleted ones, and at which unix millisecond each was given it last.
+    /// The existing rooms that have or had a name, each with the Unix millisecond at which it last
+    /// received it.
     pub fn named(&self, name: &str) -> Vec<(RoomId, u64)> {
         let claims = self.claims(&fold(name), NOW).into_iter();
         let there = claims.filter(|claim| !matches!(claim.holds, Holds::Deleted(..)));
         there.map(|claim| (claim.room, claim.since.hlc.ms())).collect()
     }
 
-    /// What a name meant at that unix millisecond. Before there was any room of that name it meant the first.
+    /// What a name referred to at this Unix millisecond. Before any room had the name, it refers to
+    /// the first one that did.
     pub fn meant(&self, name: &str, at_ms: u64) -> Meant {
         let claims = self.claims(&fold(name), NOW);
-        // The messages of a deleted room are gone up to a moment after that.
+        // A deleted room's messages are gone up to shortly after the deletion.
         let went_with = |claim: &Claim| match claim.holds {
             Holds::Deleted(at, upto_ms) => at.hlc.ms() <= at_ms && at_ms <= upto_ms,
             Holds::Now | Holds::Before => false,

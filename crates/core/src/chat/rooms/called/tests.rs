@@ -1,4 +1,4 @@
-//! Which rooms names find, whatever comes first.
+//! Tests of room name resolution in any arrival order.
 
 use proptest::prelude::*;
 
@@ -41,7 +41,7 @@ fn rooms(writes: impl IntoIterator<Item = Write>) -> Rooms {
     rooms
 }
 
-/// As a server does that is asked for a room which has to be there.
+/// Finds or creates a room, as a server does when one must exist.
 fn find_or_found(rooms: &mut Rooms, at: u64, name: &str) -> RoomId {
     rooms.find(name).unwrap_or_else(|| {
         let room = rooms.next_of(name);
@@ -55,7 +55,7 @@ const SPELLINGS: [&str; 4] = ["café", "CAFE\u{301}", "ｃａｆé", "Cafe\u{301
 
 proptest! {
     #[test]
-    fn all_spellings_find_one_room_in_any_order(names in Just(SPELLINGS.to_vec()).prop_shuffle()) {
+    fn all_spellings_resolve_to_one_room_in_any_order(names in Just(SPELLINGS.to_vec()).prop_shuffle()) {
         let mut rooms = Rooms::default();
         let found = (1..).zip(&names).map(|(at, name)| find_or_found(&mut rooms, at, name));
         let found: BTreeSet<RoomId> = found.collect();
@@ -63,7 +63,7 @@ proptest! {
     }
 
     #[test]
-    fn whatever_comes_first_names_find_the_same_rooms(
+    fn resolution_is_independent_of_arrival_order(
         given in prop::collection::vec((0usize..4, 0usize..6), 0..8),
         deleted in prop::collection::btree_set(0usize..4, 0..3),
         seed in any::<u64>(),
@@ -88,7 +88,7 @@ proptest! {
 }
 
 #[test]
-fn rooms_of_two_spellings_that_were_there_before_go_on() {
+fn existing_rooms_with_equivalent_spellings_stay_distinct() {
     let ids = ["café", "cafe\u{301}"].map(RoomId::public);
     let rooms = rooms([founds(ids[1], 1, "cafe\u{301}"), founds(ids[0], 2, "café")]);
     assert_eq!(["café", "Cafe\u{301}"].map(|name| rooms.find(name)), ids.map(Some));
@@ -98,7 +98,7 @@ fn rooms_of_two_spellings_that_were_there_before_go_on() {
 }
 
 #[test]
-fn an_old_name_finds_its_room_until_another_one_is_called_so() {
+fn old_name_resolves_until_another_room_takes_it() {
     let (tea, next) = (RoomId::public("tea"), RoomId::public("tea").successor());
     let mut writes = vec![founds(tea, 1, "tea"), renames(tea, 2, "soup"), renames(tea, 3, "stew")];
     let renamed = rooms(writes.clone());
@@ -112,7 +112,7 @@ fn an_old_name_finds_its_room_until_another_one_is_called_so() {
 }
 
 #[test]
-fn a_name_means_the_room_that_had_it_when_something_was_written() {
+fn name_resolves_as_of_time_of_writing() {
     let (tea, next) = (RoomId::public("tea"), RoomId::public("tea").successor());
     let given_on = [founds(tea, 10, "tea"), renames(tea, 20, "soup"), founds(next, 30, "tea")];
     let others = [deletes(next, 40), founds(RoomId::public("work"), 1, "work")];
@@ -125,7 +125,7 @@ fn a_name_means_the_room_that_had_it_when_something_was_written() {
 }
 
 #[test]
-fn of_two_that_are_called_the_same_the_second_has_a_mark() {
+fn second_room_with_same_name_gets_suffix() {
     let ids = ["tea", "soup"].map(RoomId::public);
     let founded = [founds(ids[0], 1, "tea"), founds(ids[1], 2, "soup")];
     let both = [renames(ids[0], 3, "stew"), renames(ids[1], 4, "Stew")];
@@ -136,7 +136,7 @@ fn of_two_that_are_called_the_same_the_second_has_a_mark() {
 }
 
 #[test]
-fn a_deleted_room_leaves_its_name_and_nobody_is_in_it() {
+fn deleted_room_frees_its_name_and_has_no_members() {
     let tea = RoomId::public("tea");
     let joined = Register::Member { key: key(2), state: Membership::Joined };
     let joins = (RegisterKey::Member(tea, ANN), joined);
@@ -151,7 +151,7 @@ fn a_deleted_room_leaves_its_name_and_nobody_is_in_it() {
 }
 
 #[test]
-fn whoever_says_the_name_of_a_deleted_room_finds_one_of_the_same_name_that_was_there() {
+fn deleted_rooms_name_resolves_to_surviving_namesake() {
     let ids = ["café", "cafe\u{301}"].map(RoomId::public);
     let both = [founds(ids[0], 1, "café"), founds(ids[1], 2, "cafe\u{301}")];
     let rooms = rooms(both.into_iter().chain([deletes(ids[1], 3)]));
@@ -161,7 +161,7 @@ fn whoever_says_the_name_of_a_deleted_room_finds_one_of_the_same_name_that_was_t
 }
 
 #[test]
-fn each_of_three_that_are_called_the_same_is_found_by_its_mark() {
+fn three_namesakes_are_each_found_by_suffix() {
     let names = ["tea", "soup", "work"];
     let ids = names.map(RoomId::public);
     let founded = (1..).zip(names).map(|(at, name)| founds(RoomId::public(name), at, name));
@@ -172,7 +172,7 @@ fn each_of_three_that_are_called_the_same_is_found_by_its_mark() {
 }
 
 #[test]
-fn whoever_was_in_a_deleted_room_hears_of_that_and_whoever_is_in_the_next_one_does_not() {
+fn deletion_is_reported_only_to_users_of_deleted_room() {
     let (tea, next) = (RoomId::public("tea"), RoomId::public("tea").successor());
     let rooms = rooms([founds(tea, 1, "tea"), deletes(tea, 3), founds(next, 10, "tea")]);
     let deleted = [2, 10].map(|ms| rooms.deleted_since("tea", Hlc::at_ms(ms)));
@@ -181,16 +181,16 @@ fn whoever_was_in_a_deleted_room_hears_of_that_and_whoever_is_in_the_next_one_do
 }
 
 #[test]
-fn what_else_is_kept_of_a_room_is_no_name_of_it() {
+fn room_settings_are_not_mistaken_for_names() {
     let tea = RoomId::public("tea");
-    // That it is listed, which has the bytes of an empty name.
+    // The `Listed` setting has the same bytes as an empty name.
     let listed = feature(tea, 2, 9, Merge::Last, vec![0]);
     let rooms = rooms([founds(tea, 1, "tea"), listed, renames(tea, 3, "soup")]);
     assert_eq!((rooms.name(tea), rooms.find("soup")), (Some("soup"), Some(tea)));
 }
 
 #[test]
-fn people_are_told_what_a_room_is_called_when_that_changes_and_at_no_other_time() {
+fn rename_is_reported_only_when_name_changes() {
     let tea = RoomId::public("tea");
     let mut rooms = Rooms::default();
     let renamed = [renames(tea, 2, "soup"), renames(tea, 3, "soup")];

@@ -1,9 +1,9 @@
-//! What is new to an account in its conversations: counted from their last lines ([`crate::chat::tails`]), for all its
-//! devices alike.
+//! An account's unread counts, computed from each conversation's recent history
+//! ([`crate::chat::tails`]) and shared by all its devices.
 //!
-//! When somebody begins or stops to ignore a person, or changes the words he wants to be called by, rooms are counted
-//! again where it makes a difference. Nothing was said there, so this must call nobody: these rooms are named in the
-//! same way as those that are told later.
+//! When a user changes whom they ignore or their highlight words, the affected rooms are recounted.
+//! No message was sent there, so this must not notify anyone: these rooms are listed in the same
+//! way as those that load late.
 
 use std::sync::Arc;
 
@@ -16,16 +16,17 @@ use crate::types::id::{AccountId, RoomId};
 use crate::types::time::{Key, Now};
 use crate::types::vector::Vector;
 
-/// The most logs named in what an account has read. These are the newest, which have the last lines.
+/// The maximum number of logs in a read position sent to a client. The newest are sent, which hold
+/// the latest messages.
 const LOGS_TOLD: usize = 64;
 
 impl Chat {
-    /// An account with its settings as they are.
+    /// An account with its current settings.
     pub(super) fn reader(&self, account: AccountId) -> Arc<Reader> {
         Arc::new(self.tails.reader(account, &Settings::of(&self.rooms, account)))
     }
 
-    /// An account has other settings: its devices are told again what is new where that makes a difference.
+    /// Resends the unread counts that an account's new settings affect.
     pub(super) fn count_anew(&mut self, now: Now, account: AccountId) {
         let reader = self.reader(account);
         for id in self.sessions.followers_of(account) {
@@ -33,7 +34,7 @@ impl Chat {
             let before = std::mem::replace(&mut follower.reader, reader.clone());
             let rooms: Vec<RoomId> = follower.rooms.iter().copied().collect();
             for room in rooms {
-                // Where the last lines are not here it is not known.
+                // Without the recent history, assume that it differs.
                 let differs = self.tails.get(room).is_none_or(|tail| {
                     tail.differs(room, &before, &reader) || self.lacks_words(&reader, room)
                 });
@@ -44,20 +45,21 @@ impl Chat {
         }
     }
 
-    /// Whether something is new to somebody in a room, and a word of his was not looked for there.
+    /// Whether a room has unread messages that were not searched for one of the user's highlight
+    /// words.
     fn lacks_words(&self, reader: &Reader, room: RoomId) -> bool {
         self.tails.get(room).is_some_and(|tail| tail.lacks_words_of(reader))
             && self.unread(reader, room).is_some_and(|(unread, ..)| unread.lines > 0)
     }
 
-    /// Whether more may be new to somebody in a room than its last lines tell, since people whom he ignores wrote them.
+    /// Whether a room may have more unread messages than its cached history shows, because ignored
+    /// users wrote the cached ones.
     fn is_cut_short(&self, reader: &Reader, room: RoomId) -> bool {
         reader.ignores_somebody()
             && self.unread(reader, room).is_some_and(|(unread, ..)| unread.is_cut_short)
     }
 
-    /// Whether the last lines of a room are here, so that it can be counted what is new there; if not, they will be
-    /// read.
+    /// Whether a room's recent history is loaded so that it can be counted. If not, loading starts.
     pub(super) fn can_count(&mut self, reader: &Reader, room: RoomId) -> bool {
         if self.lacks_words(reader, room) {
             self.tails.read_again(room);
@@ -68,18 +70,20 @@ impl Chat {
         self.tails.want(room, self.rooms.sum(room).messages)
     }
 
-    /// Whether an account has a room: as a member, or because it holds direct messages of his.
+    /// Whether an account is a member of a room, or has direct messages in it.
     pub(super) fn is_in(&self, account: AccountId, room: RoomId) -> bool {
         let is_direct = || self.rooms.direct_with(room, account).is_some();
         self.rooms.is_member(room, account) || (self.rooms.sum(room).messages > 0 && is_direct())
     }
 
-    /// Whether an account can be told of a room. Not while its name is unknown here, which may last long.
+    /// Whether a room can be described to an account. It cannot while its name is unknown here,
+    /// which may last a long time.
     pub(super) fn is_known(&self, account: AccountId, room: RoomId) -> bool {
         self.rooms.name(room).is_some() || self.rooms.direct_with(room, account).is_some()
     }
 
-    /// What is new to somebody in a room, up to where all counts as read, and what he has seen besides.
+    /// A user's unread counts in a room, the key up to which everything is read, and what they have
+    /// read beyond it.
     fn unread(&self, reader: &Reader, room: RoomId) -> Option<(Unread, Key, Vector)> {
         let since = match self.rooms.membership(room, reader.account) {
             Some((key, Membership::Joined)) => key,
@@ -91,8 +95,8 @@ impl Chat {
         Some((unread, since, seen))
     }
 
-    /// A conversation as it is, and what was read of it if more may be new than is counted; `None` while the
-    /// room's name is not known here.
+    /// A conversation's state, with its read position if the count may be incomplete. `None` while
+    /// the room's name is unknown here.
     pub(super) fn conversation(
         &self,
         now_ms: u64,
@@ -102,7 +106,7 @@ impl Chat {
         let (tail, account) = (self.tails.get(room)?, reader.account);
         let (unread, since, seen) = self.unread(reader, room)?;
         let (with, mentions) = match self.rooms.direct_with(room, account) {
-            // Whatever is said to him alone calls him.
+            // Every direct message counts as a mention.
             Some(other) => {
                 let nick = self.nick_of(other);
                 (With::Person { account: other, nick }, unread.lines)
@@ -121,7 +125,7 @@ impl Chat {
             newest: tail.newest().cloned(),
         };
         let read = unread.has_more.then(|| {
-            // They stand in the order in which they began.
+            // Logs are ordered by their start time.
             let older = seen.len().saturating_sub(LOGS_TOLD);
             ReadUpto { room, since, seen: seen.iter().skip(older).collect() }
         });

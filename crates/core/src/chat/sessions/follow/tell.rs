@@ -1,4 +1,4 @@
-//! Telling those who follow what has changed: a few conversations at a time, each as it is by then.
+//! Sends changes to followers, a few conversations at a time, each in its then-current state.
 
 use std::time::Duration;
 
@@ -11,13 +11,13 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::types::time::Now;
 use crate::wire::session::{Item, Plain};
 
-/// The most conversations told in one go, to all sessions together…
+/// The maximum number of conversations per batch, across all sessions.
 const STEP: usize = 1024;
-/// … and how long to wait before the next ones, so that requests are carried out in between.
+/// The pause between batches, so that requests are handled in between.
 const GO_ON: Duration = Duration::from_millis(10);
-/// The most conversations in one fact…
+/// The maximum number of conversations per update.
 const PIECE: usize = 100;
-/// … and the most rooms that one fact merely names.
+/// The maximum number of bare room IDs per update.
 const NAMED: usize = 1000;
 
 impl Chat {
@@ -34,7 +34,7 @@ impl Chat {
         self.tell_followers(node, now);
     }
 
-    /// Finds whom the changes concern.
+    /// Marks the changed rooms as stale in the affected sessions.
     fn owe_changes(&mut self, now: Now) {
         let followers = &mut self.sessions.followers;
         for room in std::mem::take(&mut followers.changed) {
@@ -53,7 +53,7 @@ impl Chat {
         }
     }
 
-    /// Tells those who are due, one after the other, as far as it goes in one step.
+    /// Updates the due sessions in turn, up to one batch.
     pub(super) fn tell_followers(&mut self, node: &mut Node, now: Now) {
         let mut left = STEP;
         let mut behind = Vec::new();
@@ -78,7 +78,7 @@ impl Chat {
         }
     }
 
-    /// Tells a session how its conversations are, `most` of them at a time. Returns how many it went through.
+    /// Sends a session up to `most` conversations, and returns how many it processed.
     fn tell_follower(&mut self, node: &mut Node, now: Now, id: SessionId, most: usize) -> usize {
         let Some(follower) = self.sessions.followers.all.get_mut(&id) else { return 0 };
         follower.is_due = false;
@@ -107,7 +107,7 @@ impl Chat {
         looked
     }
 
-    /// Names the conversations for which the first answer did not wait any longer.
+    /// Lists the conversations that were still loading when the initial response timed out.
     fn tell_what_comes_later(&mut self, node: &mut Node, (id, account): (SessionId, AccountId)) {
         let is_known = |room: &RoomId| self.is_known(account, *room);
         let unread = self.sessions.followers.all.get(&id).map(|follower| &follower.unread);
@@ -117,7 +117,8 @@ impl Chat {
         }
     }
 
-    /// Adds how a conversation is now, or that it is none any more; if its lines are not here, later.
+    /// Adds a conversation's current state or its removal to an update, or defers it if its history
+    /// is not loaded.
     fn add_conversation(
         &mut self,
         now_ms: u64,

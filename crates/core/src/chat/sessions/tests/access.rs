@@ -1,4 +1,4 @@
-//! Bans, quiet people, doors, invitations and groups, by what everybody is told.
+//! Bans, read-only users, join policies, admission and groups, checked by what each user receives.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ fn whom(nick: &str) -> Whom {
     Whom::Nick(nick.into())
 }
 
-/// What somebody is told in answer to what he asks.
+/// The response to a user's request.
 fn answer(world: &mut World, id: SessionId, ask: impl FnOnce(u64) -> Request) -> String {
     let told = world.asks(id, ask);
     let answer = told.iter().rev().find_map(|line| line.strip_prefix('#')?.split_once(' '));
@@ -50,14 +50,14 @@ fn opens(world: &mut World, id: SessionId, mode: Mode) -> String {
     answer(world, id, |n| Request::from(open(n)))
 }
 
-/// What somebody is told when he says something.
+/// The response to a user's message.
 fn says(world: &mut World, id: SessionId, mid: u128) -> String {
     world.say(id, room("tea"), mid, "hello");
     let told = world.heard(id).pop().unwrap_or_default();
     told.split_once(' ').map_or(told.clone(), |(_, answer)| answer.to_string())
 }
 
-/// What somebody who follows is told of his room a moment later.
+/// The state of the room that a follower receives a moment later.
 pub(super) fn told_of_room(world: &mut World, id: SessionId) -> Option<With> {
     world.pass_ms(250);
     let items = world.take(id);
@@ -77,7 +77,7 @@ fn ban(nick: &str, for_ms: u64) -> Ban {
     Ban { room: tea(), whom: whom(nick), sentence }
 }
 
-/// Ann, who founded the room, bob, who joined it, and eve, who looks in.
+/// Ann founded the room, bob joined it, and eve watches it.
 fn people() -> (World, [SessionId; 3]) {
     let mut world = with_disk(Limits::default(), 1);
     let people = ["ann", "bob", "eve"].map(|nick| world.guest(nick).0);
@@ -89,7 +89,7 @@ fn people() -> (World, [SessionId; 3]) {
 }
 
 #[test]
-fn whoever_is_banned_is_out_until_that_is_over_and_joins_again_then() {
+fn ban_excludes_user_until_it_expires() {
     let (mut world, [ann, bob, _]) = people();
     assert_eq!(does(&mut world, ann, &ban("bob", 60_000)), "done");
     assert_eq!(world.heard(bob), ["out of tea: ann, spam"]);
@@ -104,7 +104,7 @@ fn whoever_is_banned_is_out_until_that_is_over_and_joins_again_then() {
 }
 
 #[test]
-fn whoever_is_put_out_without_a_reason_is_told_no_empty_one() {
+fn kick_without_reason_shows_no_empty_reason() {
     let (mut world, [ann, bob, _]) = people();
     let (room, nick, reason) = ("tea".into(), "bob".into(), String::new());
     let kick = |n| Kick { request: RequestId(n), room, nick, reason };
@@ -114,7 +114,7 @@ fn whoever_is_put_out_without_a_reason_is_told_no_empty_one() {
 }
 
 #[test]
-fn a_member_is_told_what_he_may_do_in_his_room_whenever_that_changes() {
+fn member_is_updated_when_permissions_change() {
     let (mut world, [ann, bob, _]) = people();
     does(&mut world, bob, &Follow {});
     let tea_is = |rank, silence: &str| {
@@ -133,7 +133,7 @@ fn a_member_is_told_what_he_may_do_in_his_room_whenever_that_changes() {
     assert_eq!(told_of_room(&mut world, bob), quiet);
 }
 
-/// Somebody who comes from that address.
+/// Attaches a client from this address.
 fn come_as(world: &mut World, attach: Attach, address: u8) -> (SessionId, Welcome) {
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
@@ -144,13 +144,13 @@ fn come_as(world: &mut World, attach: Attach, address: u8) -> (SessionId, Welcom
     (id, welcome)
 }
 
-/// The same of a new guest.
+/// Attaches a new guest from this address.
 fn come(world: &mut World, nick: &str, address: u8) -> SessionId {
     come_as(world, guest(nick), address).0
 }
 
 #[test]
-fn a_new_guest_from_where_somebody_was_banned_does_not_set_the_topic_either() {
+fn address_ban_prevents_setting_topic() {
     let (mut world, [ann, ..]) = people();
     come(&mut world, "cid", 1);
     assert_eq!(does(&mut world, ann, &ban("cid", 0)), "done");
@@ -161,7 +161,7 @@ fn a_new_guest_from_where_somebody_was_banned_does_not_set_the_topic_either() {
 }
 
 #[test]
-fn a_new_guest_from_where_somebody_was_banned_stays_out_until_he_is_let_in() {
+fn address_ban_excludes_new_guest_until_admitted() {
     let (mut world, [ann, ..]) = people();
     let cid = come(&mut world, "cid", 1);
     assert_eq!(opens(&mut world, cid, Mode::Join), "open tea: ");
@@ -175,11 +175,11 @@ fn a_new_guest_from_where_somebody_was_banned_stays_out_until_he_is_let_in() {
 }
 
 #[test]
-fn a_ban_that_is_made_longer_lets_no_account_in_that_was_made_since_it_began() {
+fn extended_ban_still_excludes_accounts_created_since_its_start() {
     let (mut world, [ann, ..]) = people();
     let (_, of_cid) = come_as(&mut world, guest("cid"), 1);
     let told = [1, 2].map(|address| {
-        // He comes again, and then from elsewhere.
+        // The user reconnects, first from the same address and then from another.
         let token = of_cid.token.clone();
         come_as(&mut world, Attach { token, nick: None, ..guest("x") }, address);
         assert_eq!(does(&mut world, ann, &ban("cid", 60_000)), "done");
@@ -193,7 +193,7 @@ fn a_ban_that_is_made_longer_lets_no_account_in_that_was_made_since_it_began() {
 }
 
 #[test]
-fn a_ban_holds_before_it_is_on_the_disk_and_until_it_is_lifted() {
+fn ban_applies_before_persisted_and_until_lifted() {
     let (mut world, [ann, bob, _]) = people();
     world.fsync = Fsync::WhenToldTo;
     does(&mut world, ann, &ban("bob", 0));
@@ -217,7 +217,7 @@ fn a_ban_holds_before_it_is_on_the_disk_and_until_it_is_lifted() {
 }
 
 #[test]
-fn whoever_is_quiet_reads_and_does_not_write() {
+fn read_only_user_can_read_but_not_post() {
     let (mut world, [ann, bob, _]) = people();
     let quiet = |to| Quiet { room: tea(), whom: whom("bob"), to };
     assert_eq!(does(&mut world, ann, &quiet(Switch::On)), "done");
@@ -250,7 +250,7 @@ fn only_moderators_can_ask_who_is_read_only() {
 }
 
 #[test]
-fn ops_say_who_may_write_and_set_the_topic() {
+fn write_policy_governs_posting_and_topic() {
     let (mut world, [ann, bob, eve]) = people();
     let mut set = |writers| {
         let set = SetRoom { room: tea(), door: None, listing: None, writers: Some(writers) };
@@ -267,7 +267,7 @@ fn ops_say_who_may_write_and_set_the_topic() {
 }
 
 #[test]
-fn whoever_comes_later_is_told_who_set_the_topic() {
+fn later_user_learns_who_set_topic() {
     let (mut world, [ann, bob, _]) = people();
     let topic = |n| Topic { request: RequestId(n), room: "tea".into(), text: Some("milk".into()) };
     answer(&mut world, ann, |n| topic(n).into());
@@ -278,7 +278,7 @@ fn whoever_comes_later_is_told_who_set_the_topic() {
 }
 
 #[test]
-fn who_looks_in_is_put_out_when_a_room_is_closed_and_who_joined_it_stays() {
+fn making_room_private_evicts_watchers_and_keeps_members() {
     let (mut world, [ann, bob, eve]) = people();
     assert_eq!(does(&mut world, ann, &door(Door::Invited)), "done");
     assert_eq!(world.heard(eve), ["out of tea: ann, the room is now private"]);
@@ -290,7 +290,7 @@ fn who_looks_in_is_put_out_when_a_room_is_closed_and_who_joined_it_stays() {
 }
 
 #[test]
-fn whoever_is_let_in_joins_once_and_needs_it_again_after_he_was_put_out() {
+fn admission_allows_one_join_and_is_needed_again_after_kick() {
     let (mut world, [ann, bob, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     let let_in = LetIn { room: tea(), whom: whom("eve") };
@@ -311,14 +311,14 @@ fn whoever_is_let_in_joins_once_and_needs_it_again_after_he_was_put_out() {
     assert_eq!(opens(&mut world, eve, Mode::Join), "open tea: ");
 }
 
-/// What somebody is told when he puts another one out.
+/// The response to kicking a user.
 fn puts_out(world: &mut World, id: SessionId, nick: &str) -> String {
     let (room, nick, reason) = ("tea".into(), nick.into(), "spam".into());
     answer(world, id, |n| Kick { request: RequestId(n), room, nick, reason }.into())
 }
 
 #[test]
-fn whoever_is_put_out_before_he_comes_has_to_be_let_in_again() {
+fn kick_cancels_pending_admission() {
     let (mut world, [ann, _, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     let let_in = LetIn { room: tea(), whom: whom("eve") };
@@ -336,7 +336,7 @@ fn whoever_is_put_out_before_he_comes_has_to_be_let_in_again() {
 }
 
 #[test]
-fn nobody_learns_of_a_closed_room_by_being_put_out_where_he_never_was() {
+fn kick_does_not_reveal_private_room_to_outsider() {
     let (mut world, [ann, _, eve]) = people();
     does(&mut world, ann, &door(Door::Invited));
     assert_eq!(puts_out(&mut world, ann, "eve"), "Invalid: eve is not in tea");
@@ -346,7 +346,7 @@ fn nobody_learns_of_a_closed_room_by_being_put_out_where_he_never_was() {
 }
 
 #[test]
-fn somebody_who_writes_without_ever_being_there_is_put_out() {
+fn non_member_who_posts_can_be_kicked() {
     let (mut world, [ann, ..]) = people();
     let (cid, _) = world.guest("cid");
     assert_eq!(says(&mut world, cid, 1), "replicated on 1");
@@ -364,7 +364,7 @@ fn somebody_who_writes_without_ever_being_there_is_put_out() {
 }
 
 #[test]
-fn a_room_is_handed_to_a_member_and_not_back_by_who_had_it() {
+fn room_transfers_only_to_member_and_cannot_be_taken_back() {
     let (mut world, [ann, bob, _]) = people();
     let to = |nick| HandOver { room: tea(), to: whom(nick) };
     let no_member = "Invalid: eve is not a member of tea; they must join it first";
@@ -378,7 +378,7 @@ fn a_room_is_handed_to_a_member_and_not_back_by_who_had_it() {
 }
 
 #[test]
-fn a_group_is_there_in_one_step_and_asked_for_again_it_is_the_same() {
+fn group_is_created_in_one_step_and_idempotently() {
     let (mut world, [ann, bob, eve]) = people();
     let group = Group { name: None, people: vec![whom("bob"), whom("bob")] };
     for _ in 0..2 {
@@ -396,7 +396,7 @@ fn a_group_is_there_in_one_step_and_asked_for_again_it_is_the_same() {
     assert_eq!(world.heard(eve), NOTHING);
 }
 
-/// Somebody wants to hear nothing of ann any more.
+/// Makes a user ignore ann.
 fn ignores_ann(world: &mut World, id: SessionId) {
     let ann = world.replica.rooms().account("ann").unwrap();
     let ignored = Set { what: Setting::Ignored(ann), to: Switch::On };
@@ -404,7 +404,7 @@ fn ignores_ann(world: &mut World, id: SessionId) {
 }
 
 #[test]
-fn nobody_is_put_into_a_new_group_by_whom_he_ignores() {
+fn ignored_user_cannot_add_to_group() {
     let (mut world, [ann, bob, eve]) = people();
     let with =
         |people: &[&str]| Group { name: None, people: people.iter().copied().map(whom).collect() };
@@ -417,7 +417,7 @@ fn nobody_is_put_into_a_new_group_by_whom_he_ignores() {
 }
 
 #[test]
-fn whoever_is_let_in_by_somebody_whom_he_ignores_may_join_and_is_not_told_so() {
+fn admission_by_ignored_user_works_without_notification() {
     let (mut world, [ann, ..]) = people();
     does(&mut world, ann, &door(Door::Invited));
     let [cid, dan] = ["cid", "dan"].map(|nick| world.guest(nick).0);
@@ -431,7 +431,7 @@ fn whoever_is_let_in_by_somebody_whom_he_ignores_may_join_and_is_not_told_so() {
 }
 
 #[test]
-fn a_group_is_there_once_the_other_servers_have_heard_of_it() {
+fn group_opens_after_other_servers_have_it() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let [ann, _] = ["ann", "bob"].map(|nick| world.guest(nick).0);
@@ -442,7 +442,7 @@ fn a_group_is_there_once_the_other_servers_have_heard_of_it() {
     assert_eq!(asked.count(), 1);
 }
 
-/// Another server, which has heard of each log up to the first event of that kind.
+/// Another server that has each log up to the first event of this kind.
 fn having_heard_upto(kind: u16, world: &World) -> World {
     let mut heard = Disk::default();
     for (log, entries) in &world.disk.as_ref().unwrap().logs {
@@ -456,7 +456,7 @@ fn having_heard_upto(kind: u16, world: &World) -> World {
 }
 
 #[test]
-fn a_group_whose_server_died_while_it_told_the_others_is_made_whole_by_the_next() {
+fn partly_replicated_group_is_completed_by_next_server() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, welcome), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     does(&mut world, bob, &Set { what: Setting::Word("tea".into()), to: Switch::On });
@@ -473,7 +473,7 @@ fn a_group_whose_server_died_while_it_told_the_others_is_made_whole_by_the_next(
 }
 
 #[test]
-fn nobody_joins_a_group_of_which_a_dying_server_told_no_more_than_that_it_is_there() {
+fn partly_replicated_group_cannot_be_joined() {
     let mut world = with_disk(Limits::default(), 1);
     let [ann, _] = ["ann", "bob"].map(|nick| world.guest(nick).0);
     does(&mut world, ann, &Group { name: Some("tea".into()), people: vec![whom("bob")] });
@@ -486,7 +486,7 @@ fn nobody_joins_a_group_of_which_a_dying_server_told_no_more_than_that_it_is_the
 }
 
 #[test]
-fn two_groups_of_one_name_that_are_made_at_once_are_two_rooms() {
+fn concurrent_groups_with_one_name_are_separate_rooms() {
     let (mut world, [ann, _, eve]) = people();
     world.fsync = Fsync::WhenToldTo;
     for id in [ann, eve] {
@@ -504,7 +504,7 @@ fn two_groups_of_one_name_that_are_made_at_once_are_two_rooms() {
 }
 
 #[test]
-fn a_ban_that_is_made_longer_for_the_same_reason_lasts_longer() {
+fn ban_can_be_extended_with_same_reason() {
     let (mut world, [ann, bob, _]) = people();
     assert_eq!(does(&mut world, ann, &ban("bob", 60_000)), "done");
     assert_eq!(does(&mut world, ann, &ban("bob", 0)), "done");
@@ -515,7 +515,7 @@ fn a_ban_that_is_made_longer_for_the_same_reason_lasts_longer() {
 }
 
 #[test]
-fn a_ban_of_somebody_who_is_not_there_is_no_line_in_the_room() {
+fn ban_of_absent_user_adds_no_timeline_entry() {
     let (mut world, [ann, bob, _]) = people();
     world.guest("cid");
     assert_eq!(does(&mut world, ann, &ban("cid", 0)), "done");
@@ -523,10 +523,10 @@ fn a_ban_of_somebody_who_is_not_there_is_no_line_in_the_room() {
 }
 
 #[test]
-fn a_ban_of_which_a_part_would_not_count_is_not_written_at_all() {
+fn ban_is_not_written_if_part_would_have_no_effect() {
     let (mut world, [ann, ..]) = people();
     let bob = world.replica.rooms().account("bob").unwrap();
-    // He joined at a server whose clock was an hour ahead.
+    // Bob joined on a server whose clock was an hour ahead.
     let key = Key { hlc: Hlc::at_ms(WALL_MS + 3_600_000), ..Key::MIN };
     let joined = Register::Member { key, state: Membership::Joined };
     world.replica.chat.rooms.write_for_tests(RegisterKey::Member(tea(), bob), joined);
@@ -537,7 +537,7 @@ fn a_ban_of_which_a_part_would_not_count_is_not_written_at_all() {
 }
 
 #[test]
-fn whoever_registers_is_told_that_he_may_write_where_only_such_people_do() {
+fn registering_updates_permission_in_registered_only_room() {
     let (mut world, [ann, bob, _]) = people();
     does(&mut world, bob, &Follow {});
     let writers = Some(Writers::Registered);

@@ -1,4 +1,4 @@
-//! Accounts with a password: who gets in with what, who is out, whose a name is.
+//! Accounts with passwords: logins, logouts and name ownership.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,7 +43,7 @@ fn nick(nick: &str) -> impl FnOnce(u64) -> Request + use<> {
     move |n| Request::from(Nick { request: RequestId(n), nick })
 }
 
-/// Days in which nobody comes or goes.
+/// Advances time by days without any connection changes.
 fn days_pass(world: &mut World, days: u64) {
     world.now.time = Time::from_micros(world.now.time.as_micros() + days * DAY_MS * 1000);
     world.now.wall_ms += days * DAY_MS;
@@ -58,7 +58,7 @@ pub(super) fn registered() -> (World, SessionId, Welcome) {
     (world, ann, welcome)
 }
 
-/// Somebody at that address says a name and a password on his phone.
+/// Logs in with a name and password from a phone at this address.
 pub(super) fn log_in(
     world: &mut World,
     address: u8,
@@ -79,7 +79,7 @@ pub(super) fn log_in(
     }
 }
 
-/// Attaches with what a login gave.
+/// Attaches with the token from a login.
 pub(super) fn come_in(world: &mut World, (id, logged_in): &(SessionId, LoggedIn)) -> Welcome {
     let token = logged_in.token.clone();
     world.ask(*id, Request::Attach(Attach { token, nick: None, ..guest("x") }));
@@ -98,7 +98,7 @@ pub(super) fn devices(world: &mut World, id: SessionId) -> Vec<Device> {
 }
 
 #[test]
-fn a_guest_becomes_a_person_and_comes_in_by_name_and_password_as_the_same_account() {
+fn registered_guest_logs_in_to_same_account() {
     let (mut world, ann, welcome) = registered();
     world.open(ann, "lobby", Mode::Join);
     let phone = log_in(&mut world, 2, "ANN", PASSWORD).unwrap();
@@ -110,7 +110,7 @@ fn a_guest_becomes_a_person_and_comes_in_by_name_and_password_as_the_same_accoun
 }
 
 #[test]
-fn whoever_is_in_already_is_told_to_log_in_over_a_new_connection() {
+fn login_after_attach_is_refused() {
     let (mut world, ann, _) = registered();
     let (name, device) = ("ann".to_string(), "phone".to_string());
     let login = Login { name, password: Secret::new(PASSWORD), device };
@@ -119,7 +119,7 @@ fn whoever_is_in_already_is_told_to_log_in_over_a_new_connection() {
 }
 
 #[test]
-fn a_password_shows_itself_in_no_request_and_in_no_event() {
+fn password_appears_in_no_debug_output_or_event() {
     let (mut world, ann, _) = registered();
     world.asks(ann, change(PASSWORD, "battery staple"));
     let shown = |text: &str, password: &str| {
@@ -132,7 +132,7 @@ fn a_password_shows_itself_in_no_request_and_in_no_event() {
 }
 
 #[test]
-fn whoever_registers_ends_what_others_have_of_his_account() {
+fn registering_ends_other_sessions() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     let other = world.again(&welcome, Vec::new());
@@ -147,7 +147,7 @@ fn whoever_registers_ends_what_others_have_of_his_account() {
 }
 
 #[test]
-fn a_new_password_needs_the_old_one_and_ends_the_others() {
+fn password_change_needs_old_password_and_ends_other_sessions() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     come_in(&mut world, &phone);
@@ -161,7 +161,7 @@ fn a_new_password_needs_the_old_one_and_ends_the_others() {
 }
 
 #[test]
-fn a_device_is_listed_and_taken_back_and_needs_the_password_then() {
+fn revoked_device_needs_password_again() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     come_in(&mut world, &phone);
@@ -179,7 +179,7 @@ fn a_device_is_listed_and_taken_back_and_needs_the_password_then() {
 }
 
 #[test]
-fn wrong_guesses_slow_neither_the_owner_s_token_nor_his_login_from_elsewhere() {
+fn guessing_does_not_slow_owners_token_or_other_address() {
     let (mut world, ann, _) = registered();
     for _ in 0..100 {
         assert!(log_in(&mut world, 1, "ann", "wrong horse").is_err());
@@ -192,7 +192,7 @@ fn wrong_guesses_slow_neither_the_owner_s_token_nor_his_login_from_elsewhere() {
 }
 
 #[test]
-fn a_password_that_a_server_had_no_time_for_is_no_try() {
+fn unchecked_password_costs_no_attempt() {
     let (mut world, ann, _) = registered();
     world.left = 40;
     for _ in 0..20 {
@@ -209,7 +209,7 @@ fn a_password_that_a_server_had_no_time_for_is_no_try() {
 }
 
 #[test]
-fn a_name_without_a_password_is_answered_as_slowly_and_as_often_as_a_wrong_password() {
+fn name_without_password_behaves_like_wrong_password() {
     let (mut world, ..) = registered();
     world.guest("bob");
     let told = ["ann", "bob", "nobody"].map(|name| {
@@ -223,7 +223,7 @@ fn a_name_without_a_password_is_answered_as_slowly_and_as_often_as_a_wrong_passw
 }
 
 #[test]
-fn whoever_got_in_lately_costs_no_slow_hash_and_the_other_servers_are_told() {
+fn recent_login_skips_slow_hash_and_is_broadcast() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -240,7 +240,7 @@ fn whoever_got_in_lately_costs_no_slow_hash_and_the_other_servers_are_told() {
 }
 
 #[test]
-fn a_registered_name_is_refused_to_others_while_its_holder_goes_by_another() {
+fn registered_name_is_reserved_under_another_nick() {
     let (mut world, ann, _) = registered();
     let (bob, _) = world.guest("bob");
     world.asks(ann, nick("away"));
@@ -251,14 +251,14 @@ fn a_registered_name_is_refused_to_others_while_its_holder_goes_by_another() {
 }
 
 #[test]
-fn whoever_registers_the_name_that_is_his_already_is_told_that_he_goes_by_it_again() {
+fn reregistering_own_name_reports_nick_change() {
     let (mut world, ann, _) = registered();
     assert_eq!(world.asks(ann, nick("away")), ["#2 named away"]);
     assert_eq!(world.asks(ann, register("ann")), ["named ann", "#3 done"]);
 }
 
 #[test]
-fn nobody_loses_his_name_to_another_guest_by_writing_it_in_other_letters() {
+fn respelling_cannot_lose_name_to_another_guest() {
     let mut world = with_disk(Limits::default(), 1);
     let ((bob, of_bob), (_, other)) = (world.guest("bob"), world.guest("bob"));
     assert!(other.nick.starts_with("bob~"));
@@ -274,7 +274,7 @@ fn nobody_loses_his_name_to_another_guest_by_writing_it_in_other_letters() {
 }
 
 #[test]
-fn of_two_who_ask_for_a_name_at_once_the_second_is_refused_and_never_called_by_it() {
+fn second_of_concurrent_claims_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     world.fsync = Fsync::WhenToldTo;
@@ -289,13 +289,13 @@ fn of_two_who_ask_for_a_name_at_once_the_second_is_refused_and_never_called_by_i
 }
 
 #[test]
-fn whoever_is_refused_a_name_that_he_asked_for_has_his_own_again_and_never_gets_it_later() {
+fn refused_claim_reverts_and_never_takes_effect() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
     world.pass_ms(1100);
     world.fsync = Fsync::WhenToldTo;
-    // While this is written, both claims gather behind it.
+    // Both claims queue up behind this write.
     world.say(ann, room("lobby"), 1, "wait");
     world.asks(bob, nick("zoe"));
     let claim = Body::Nick(event::Nick { nick: "zoe".into(), before: "eve".into() });
@@ -309,7 +309,7 @@ fn whoever_is_refused_a_name_that_he_asked_for_has_his_own_again_and_never_gets_
 }
 
 #[test]
-fn the_name_of_a_guest_who_was_away_for_thirty_days_is_free_until_he_comes_back() {
+fn guest_name_is_released_after_thirty_days_until_return() {
     let (mut world, ann, _) = registered();
     let (eve, of_eve) = world.guest("eve");
     for id in [ann, eve] {
@@ -328,7 +328,7 @@ fn the_name_of_a_guest_who_was_away_for_thirty_days_is_free_until_he_comes_back(
 }
 
 #[test]
-fn the_thirty_days_of_a_guest_who_came_before_anything_new_was_used_begin_then() {
+fn expiry_of_earlier_guests_starts_when_changes_are_enabled() {
     let mut world = with_disk(Limits::default(), 1);
     let ((eve, of_eve), (ann, _)) = (world.guest("eve"), world.guest("ann"));
     world.give(Input::SessionDown(eve));
@@ -342,15 +342,15 @@ fn the_thirty_days_of_a_guest_who_came_before_anything_new_was_used_begin_then()
 }
 
 #[test]
-fn a_guest_who_comes_back_takes_her_freed_name_from_nobody() {
+fn returning_guest_does_not_take_released_name_back() {
     let (mut world, ..) = registered();
     let (eve, of_eve) = world.guest("eve");
     world.give(Input::SessionDown(eve));
-    // She is gone, and then her name is free.
+    // Eve goes offline, and then her name is released.
     [1, 30].into_iter().for_each(|days| days_pass(&mut world, days));
     let (_, other) = world.guest("eve");
     assert_eq!(other.nick, "eve");
-    // It would be time to note that she was here.
+    // A visit would now be due to be recorded.
     days_pass(&mut world, 8);
     let again = world.again(&of_eve, Vec::new());
     assert!(world.welcome(again).nick.starts_with("eve~"));
@@ -359,7 +359,7 @@ fn a_guest_who_comes_back_takes_her_freed_name_from_nobody() {
 }
 
 #[test]
-fn the_next_name_of_a_guest_whose_name_was_freed_is_freed_in_its_turn() {
+fn next_name_of_released_guest_also_expires() {
     let (mut world, ..) = registered();
     let (eve, of_eve) = world.guest("eve");
     world.give(Input::SessionDown(eve));
@@ -377,7 +377,7 @@ fn the_next_name_of_a_guest_whose_name_was_freed_is_freed_in_its_turn() {
 }
 
 #[test]
-fn when_a_guest_was_here_is_written_once_a_week() {
+fn guest_visit_is_written_once_a_week() {
     let (mut world, ..) = registered();
     let (eve, of_eve) = world.guest("eve");
     world.give(Input::SessionDown(eve));
@@ -390,31 +390,31 @@ fn when_a_guest_was_here_is_written_once_a_week() {
     assert_eq!(notes(&world, &of_eve), 3, "at first, and twice since");
 }
 
-/// How often it was written that a guest was here.
+/// How many visits of a guest were written.
 fn notes(world: &World, guest: &Welcome) -> usize {
     let is_note = |event: &&Arc<Event>| event.kind == Change::KIND && event.actor == guest.account;
     world.written.iter().filter(is_note).count()
 }
 
 #[test]
-fn a_guest_who_goes_when_it_is_time_to_write_that_she_was_here_has_it_written() {
+fn due_visit_is_written_on_disconnect() {
     let (mut world, ..) = registered();
     let (eve, of_eve) = world.guest("eve");
-    // Since then the server has not looked who is here.
+    // The server has not checked its sessions in the meantime.
     world.now = later(world.now, Duration::from_hours(8 * 24));
     world.give(Input::SessionDown(eve));
     assert_eq!(notes(&world, &of_eve), 2);
 }
 
 #[test]
-fn of_a_guest_who_never_leaves_it_is_written_as_often() {
+fn visits_are_written_for_guest_who_never_disconnects() {
     let (mut world, ..) = registered();
     let (_, of_eve) = world.guest("eve");
     (0..20).for_each(|_| days_pass(&mut world, 1));
     assert_eq!(notes(&world, &of_eve), 3);
 }
 
-/// What somebody is told who makes an account at that address, registers it and joins the room of tea.
+/// The response to a new user at this address who registers and joins the room `tea`.
 fn newcomer(world: &mut World, nick: &str, address: u8) -> String {
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
@@ -427,7 +427,7 @@ fn newcomer(world: &mut World, nick: &str, address: u8) -> String {
 }
 
 #[test]
-fn a_ban_keeps_new_accounts_from_that_address_out_whoever_has_registered() {
+fn address_ban_applies_regardless_of_registration() {
     let (mut world, ..) = registered();
     let (bob, _) = world.guest("bob");
     world.open(bob, "tea", Mode::Join);
@@ -443,7 +443,7 @@ fn a_ban_keeps_new_accounts_from_that_address_out_whoever_has_registered() {
 }
 
 #[test]
-fn whoever_registers_the_name_he_has_registered_changes_nothing() {
+fn registering_same_name_again_writes_nothing() {
     let (mut world, ann, _) = registered();
     let written = world.written.len();
     let told = world.asks(ann, register("ann"));
@@ -452,7 +452,7 @@ fn whoever_registers_the_name_he_has_registered_changes_nothing() {
 }
 
 #[test]
-fn whoever_guesses_the_password_of_an_account_that_he_found_open_is_slowed_too() {
+fn guessing_from_open_session_is_throttled() {
     let (mut world, ann, _) = registered();
     let before = world.looked_at;
     let mut guess = || world.asks(ann, change("wrong horse", "battery staple")).concat();
@@ -462,7 +462,7 @@ fn whoever_guesses_the_password_of_an_account_that_he_found_open_is_slowed_too()
 }
 
 #[test]
-fn whoever_changes_his_password_stays_on_the_device_of_that_name() {
+fn password_change_keeps_device_name() {
     let (mut world, ann, _) = registered();
     world.asks(ann, change(PASSWORD, "battery staple"));
     let listed = devices(&mut world, ann);
@@ -471,7 +471,7 @@ fn whoever_changes_his_password_stays_on_the_device_of_that_name() {
 }
 
 #[test]
-fn no_password_is_looked_at_where_none_can_be_kept_yet() {
+fn no_password_is_hashed_before_it_can_be_stored() {
     let mut world = with_disk(Limits::default(), 2);
     world.pass_ms(1600); // the other server is not waited for any more
     let (ann, _) = world.guest("ann");
@@ -481,7 +481,7 @@ fn no_password_is_looked_at_where_none_can_be_kept_yet() {
 }
 
 #[test]
-fn the_thirty_days_of_a_guest_begin_when_she_goes() {
+fn guest_expiry_starts_at_disconnect() {
     let (mut world, ..) = registered();
     let (eve, of_eve) = world.guest("eve");
     days_pass(&mut world, 20);
@@ -494,7 +494,7 @@ fn the_thirty_days_of_a_guest_begin_when_she_goes() {
 }
 
 #[test]
-fn of_who_has_registered_it_is_not_written_when_he_was_here() {
+fn visits_of_registered_users_are_not_written() {
     let (mut world, ..) = registered();
     let (eve, _) = world.guest("eve");
     world.asks(eve, register("eve"));

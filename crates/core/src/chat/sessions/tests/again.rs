@@ -1,5 +1,4 @@
-//! Changes that are asked for again: what stands already is written no second time, and what somebody changed since
-//! is not undone.
+//! Retried changes: no state is written twice, and later changes are not undone.
 
 use super::accounts::{PASSWORD, come_in, devices, log_in, registered};
 use super::invited::invite;
@@ -32,7 +31,7 @@ use crate::types::time::Hlc;
 use crate::wire::frame::{Events, Frame};
 use crate::wire::session::{Asked, CloseMode, Mode, Request, Welcome};
 
-/// Ann, who founded the room of tea, and bob, who joined it. Eve and dan did not.
+/// Ann founded the room `tea` and bob joined it. Eve and dan did not.
 pub(super) fn tea() -> (World, SessionId, SessionId) {
     let mut world = with_disk(Limits::default(), 1);
     let [ann, bob, ..] = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick).0);
@@ -44,7 +43,7 @@ pub(super) fn whom(nick: &str) -> Whom {
     Whom::Nick(nick.into())
 }
 
-/// What ann can change of her room, in that order.
+/// The changes that ann can make to her room, in order.
 fn changes() -> Vec<Request> {
     let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
     let (tea, bob) = (|| "tea".to_string(), || "bob".to_string());
@@ -66,7 +65,7 @@ fn changes() -> Vec<Request> {
     ]
 }
 
-/// Asks it under a new name for a change; how many events that writes.
+/// Sends a request with a new change ID, and returns how many events it writes.
 pub(super) fn written(world: &mut World, id: SessionId, ask: &Request) -> usize {
     let Request::Feature(ask) = ask else { panic!("{ask:?}") };
     let (before, request) = (world.written.len(), world.request());
@@ -77,7 +76,7 @@ pub(super) fn written(world: &mut World, id: SessionId, ask: &Request) -> usize 
 }
 
 #[test]
-fn what_stands_already_is_done_and_written_no_second_time() {
+fn redundant_change_succeeds_without_writing() {
     let (mut world, ann, _) = tea();
     for ask in changes() {
         let first = written(&mut world, ann, &ask);
@@ -87,7 +86,7 @@ fn what_stands_already_is_done_and_written_no_second_time() {
 }
 
 #[test]
-fn whoever_hands_his_room_to_himself_changes_nothing() {
+fn transfer_to_self_writes_nothing() {
     let (mut world, ann, _) = tea();
     let to_himself = HandOver { room: RoomId::public("tea"), to: whom("ann") };
     let ask = asked(RequestId(0), Mid::default(), &to_himself);
@@ -95,7 +94,7 @@ fn whoever_hands_his_room_to_himself_changes_nothing() {
 }
 
 #[test]
-fn a_device_that_was_taken_back_is_written_no_second_time() {
+fn revoked_device_is_not_written_again() {
     let (mut world, ann, _) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     come_in(&mut world, &phone);
@@ -106,8 +105,9 @@ fn a_device_that_was_taken_back_is_written_no_second_time() {
     assert!(first > 0 && again == 0, "it writes {first}, and then {again}");
 }
 
-/// Ann asks for something that is written as so many events. Her server dies when another one has heard of the first
-/// of them, and she asks again there. Gives that server, and how it knows ann and bob, who are in the room of tea.
+/// Ann requests a change of this many events. Her server dies after another has received the first,
+/// and she retries there. Returns that server and the welcomes of ann and bob, who are in the room
+/// `tea`.
 fn again_after_a_part(
     ask: impl FnOnce(RequestId, Mid) -> Request,
     events: usize,
@@ -131,7 +131,7 @@ fn again_after_a_part(
 }
 
 #[test]
-fn a_change_of_which_a_dying_server_told_the_others_a_part_is_made_whole_by_the_next() {
+fn partly_replicated_change_is_completed_by_next_server() {
     let (room, door) = (RoomId::public("tea"), Door::Invited);
     let (listing, writers) = (Listing::Listed, Writers::Members);
     let all = SetRoom { room, door: Some(door), listing: Some(listing), writers: Some(writers) };
@@ -140,7 +140,7 @@ fn a_change_of_which_a_dying_server_told_the_others_a_part_is_made_whole_by_the_
 }
 
 #[test]
-fn whoever_was_given_a_room_while_a_server_died_is_an_op_of_it_when_he_hands_it_on() {
+fn recipient_of_interrupted_transfer_stays_moderator_after_next_transfer() {
     let room = RoomId::public("tea");
     let to_bob = HandOver { room, to: whom("bob") };
     let (mut world, people) = again_after_a_part(|request, mid| asked(request, mid, &to_bob), 2);
@@ -153,7 +153,7 @@ fn whoever_was_given_a_room_while_a_server_died_is_an_op_of_it_when_he_hands_it_
 }
 
 #[test]
-fn a_room_is_shown_who_was_banned_from_it_though_the_server_died_that_was_told_so() {
+fn interrupted_ban_is_still_shown_to_room() {
     let (room, by, reason) = (RoomId::public("tea"), "ann".to_string(), "spam".to_string());
     let sentence = Sentence::Banned { for_ms: 0, reason: reason.clone() };
     let ban = Ban { room, whom: whom("bob"), sentence };
@@ -164,7 +164,7 @@ fn a_room_is_shown_who_was_banned_from_it_though_the_server_died_that_was_told_s
 }
 
 #[test]
-fn whoever_joined_a_room_that_was_made_for_it_is_in_it_though_the_server_died_in_between() {
+fn interrupted_create_and_join_still_joins() {
     let joins = |request, mid| {
         let open = Open { request, room: "cup".into(), last: 0, mode: Mode::Join };
         open.named(request, mid)
@@ -174,13 +174,13 @@ fn whoever_joined_a_room_that_was_made_for_it_is_in_it_though_the_server_died_in
 }
 
 #[test]
-fn nobody_puts_somebody_out_by_saying_that_he_asks_again() {
+fn fake_retry_cannot_kick_user() {
     let (mut world, ann, bob) = tea();
     let (room, bob) = (RoomId::public("tea"), world.replica.chat.sessions.account(bob));
     let sentence = Sentence::Banned { for_ms: 0, reason: "spam".into() };
     let ban = Ban { room, whom: whom("bob"), sentence };
     written(&mut world, ann, &asked(RequestId(0), Mid::default(), &ban));
-    // At that moment he joined at another server.
+    // Bob joined concurrently on another server.
     let (join, about) = (Body::Join(Join { nick: "bob".into() }), (room, bob, Mid::new(1)));
     world.replica.node.append(world.now, Hlc::default(), about, &join).unwrap();
     world.turn();
@@ -193,7 +193,7 @@ fn nobody_puts_somebody_out_by_saying_that_he_asks_again() {
 }
 
 #[test]
-fn a_ban_that_is_made_again_for_another_reason_says_that_one() {
+fn repeated_ban_updates_reason() {
     let (mut world, ann, bob) = tea();
     for reason in ["spam", "rude"] {
         let sentence = Sentence::Banned { for_ms: 0, reason: reason.into() };
@@ -206,7 +206,7 @@ fn a_ban_that_is_made_again_for_another_reason_says_that_one() {
 }
 
 #[test]
-fn a_topic_or_a_name_that_is_asked_for_again_after_a_server_died_undoes_nothing() {
+fn retried_topic_or_nick_undoes_nothing() {
     let (mut world, ann, bob) = tea();
     let topic = |request: u64, text: &str, mid: u128| {
         let (request, text) = (RequestId(request), Some(text.to_string()));
@@ -228,7 +228,7 @@ fn a_topic_or_a_name_that_is_asked_for_again_after_a_server_died_undoes_nothing(
     assert_eq!(world.written.len(), written);
 }
 
-/// A client asks something of the room of tea: under a name that stays the same, if it is one of today.
+/// A request about the room `tea`, with a stable change ID if the client is a current one.
 fn again<A: Released>(is_named: bool, ask: impl Fn(RequestId) -> A) -> impl Fn(u64) -> Request {
     move |n| {
         let ask = ask(RequestId(n));
@@ -250,7 +250,7 @@ fn kicks(nick: &str) -> impl FnOnce(u64) -> Request {
 }
 
 #[test]
-fn a_join_that_is_repeated_after_a_kick_does_not_bring_him_back() {
+fn retried_join_does_not_undo_kick() {
     for is_named in [true, false] {
         let (mut world, ann, _) = tea();
         let (zoe, welcome) = world.guest("zoe");
@@ -266,7 +266,7 @@ fn a_join_that_is_repeated_after_a_kick_does_not_bring_him_back() {
 }
 
 #[test]
-fn a_member_who_asks_to_join_does_not_come_back_by_that_after_a_kick() {
+fn members_redundant_join_retry_does_not_undo_kick() {
     let (mut world, ann, _) = tea();
     let (zoe, welcome) = world.guest("zoe");
     world.open(zoe, "tea", Mode::Join);
@@ -283,7 +283,7 @@ fn a_member_who_asks_to_join_does_not_come_back_by_that_after_a_kick() {
 }
 
 #[test]
-fn a_leave_that_is_repeated_after_he_joined_again_elsewhere_changes_nothing() {
+fn retried_leave_does_not_undo_rejoin() {
     for is_named in [true, false] {
         let (mut world, ..) = tea();
         let (zoe, welcome) = world.guest("zoe");
@@ -301,7 +301,7 @@ fn a_leave_that_is_repeated_after_he_joined_again_elsewhere_changes_nothing() {
 }
 
 #[test]
-fn whoever_asks_again_to_leave_a_room_is_shown_no_more_of_it() {
+fn retried_leave_still_closes_room() {
     let (mut world, ann, _) = tea();
     let (zoe, _) = world.guest("zoe");
     let leaves = again(true, leaves);
@@ -314,7 +314,7 @@ fn whoever_asks_again_to_leave_a_room_is_shown_no_more_of_it() {
 }
 
 #[test]
-fn a_change_that_is_repeated_after_a_restart_is_made_once() {
+fn change_retried_after_restart_is_applied_once() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let [(ann, welcome), (bob, _)] = ["ann", "bob"].map(|nick| world.guest(nick));
@@ -337,7 +337,7 @@ fn a_change_that_is_repeated_after_a_restart_is_made_once() {
 }
 
 #[test]
-fn a_room_that_has_another_name_by_now_is_not_made_again() {
+fn retried_creation_does_not_recreate_renamed_room() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     let makes = |n| asked(RequestId(n), Mid::at(WALL_MS, 80), &MakeRoom { name: "cup".into() });
@@ -354,7 +354,7 @@ fn a_room_that_has_another_name_by_now_is_not_made_again() {
 }
 
 #[test]
-fn whoever_asks_again_to_make_a_room_is_told_if_somebody_else_made_it_first() {
+fn retried_creation_reports_earlier_creator() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -370,7 +370,7 @@ fn whoever_asks_again_to_make_a_room_is_told_if_somebody_else_made_it_first() {
 }
 
 #[test]
-fn a_question_is_answered_though_it_has_the_name_of_a_change() {
+fn read_request_is_answered_despite_reused_change_id() {
     let (mut world, ann, _) = tea();
     let mid = Mid::at(WALL_MS, 80);
     let sets = |n| {
@@ -388,13 +388,13 @@ fn a_question_is_answered_though_it_has_the_name_of_a_change() {
 }
 
 #[test]
-fn whoever_was_put_out_does_not_come_back_by_the_link_with_which_he_came() {
+fn kicked_user_cannot_return_by_original_link() {
     let (mut world, (ann, _), _) = owned();
     world.open(ann, "tea", Mode::Join);
     let link = &UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 5) };
     let comes = |mid| move |n| asked(RequestId(n), Mid::at(WALL_MS, mid), link);
     let (zoe, welcome) = world.guest("zoe");
-    // The second time he is in already.
+    // The second time, the user is already a member.
     for mid in [80, 81] {
         assert!(world.asks(zoe, comes(mid)).concat().contains("open tea"));
     }

@@ -1,5 +1,5 @@
-//! What each request there is costs, and which texts of it are looked at before it is kept. Requests stand here by their
-//! numbers in `features!`: a new one goes to those that are like it.
+//! The cost and validated text fields of every request. Requests are listed by their numbers in
+//! `features!`; add a new one to the matching list.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use crate::chat::features::{Ask, ListRooms, Mark, feature};
 use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::Request;
 
-/// The numbers of what is asked, by something that holds of it.
+/// Groups the request numbers by a property.
 fn by<T: Ord>(asks: &[Request], what: impl Fn(&dyn Ask) -> T) -> BTreeMap<T, BTreeSet<u16>> {
     let mut by: BTreeMap<T, BTreeSet<u16>> = BTreeMap::new();
     for request in asks {
@@ -25,7 +25,7 @@ fn by<T: Ord>(asks: &[Request], what: impl Fn(&dyn Ask) -> T) -> BTreeMap<T, BTr
 }
 
 #[test]
-fn whoever_asks_pays_for_a_look_a_page_or_each_change() {
+fn requests_cost_a_lookup_a_page_or_each_write() {
     let costs = by(&all_tries(), |ask| ask.cost());
     let changes = [
         1, 5, 6, 8, 9, 11, 12, 17, 18, 19, 20, 21, 23, 25, 28, 31, 32, 40, 101, 102, 103, 104, 107,
@@ -42,14 +42,14 @@ fn whoever_asks_pays_for_a_look_a_page_or_each_change() {
 }
 
 #[test]
-fn whoever_takes_no_answers_waits_with_what_is_answered_at_length() {
+fn long_responses_are_declared() {
     let long = by(&all_tries(), |ask| ask.is_answered_at_length());
     assert_eq!(long[&true], BTreeSet::from([2, 3, 4, 16, 20, 24, 29, 30, 105, 106, 108]));
 }
 
 /// These two have no number, so the lists above leave them out.
 #[test]
-fn a_list_of_rooms_is_long_and_costs_two_pages_and_a_mark_costs_half_a_page() {
+fn room_list_costs_two_pages_and_mark_half_a_page() {
     let request = RequestId(1);
     let (rooms, mark) = (ListRooms { request }, Mark { request, shown: Vec::new() });
     assert!(rooms.is_answered_at_length());
@@ -57,7 +57,7 @@ fn a_list_of_rooms_is_long_and_costs_two_pages_and_a_mark_costs_half_a_page() {
 }
 
 #[test]
-fn every_text_that_somebody_sends_is_held_against_its_bound() {
+fn every_text_field_has_a_length_limit() {
     let (room, whom) = (RoomId::public("tea"), Whom::Nick("ann".into()));
     let mut asks = all_tries();
     asks.push(asked(1, &Away { why: Some("tea".into()) }));

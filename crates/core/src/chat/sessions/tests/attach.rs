@@ -1,4 +1,4 @@
-//! Coming and coming back: what is waited for, how many are let in, what a token covers.
+//! Attaching and reattaching: waits, session limits and token coverage.
 
 use super::world::*;
 use crate::chat::features;
@@ -18,7 +18,7 @@ use crate::wire::session::{Attach, Code, Item, Mode, Opened};
 const NOTHING: [&str; 0] = [];
 const ELSEWHERE: Log = Log::of(Origin::at(WALL_MS, 9));
 
-/// What a token covers that not every server has.
+/// The events that a token covers because not every server has them.
 fn covered(token: &[u8]) -> Vector {
     Token::open(token, &TokenKey::new([1; 32]), ClusterId::new(1)).unwrap().vector
 }
@@ -31,8 +31,8 @@ fn tokens(told: &[std::sync::Arc<Item>]) -> Vec<crate::wire::session::TokenBytes
     told.iter().filter_map(token).collect()
 }
 
-/// A server of three that has heard everything from these, and a client that has seen an event of a
-/// server that nobody here has heard of.
+/// One server of three that has everything from the `told` peers, and a client that has seen an
+/// event of an unknown server.
 fn seen_elsewhere(told: &[u8], untold: &[u8]) -> (World, SessionId) {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     for n in told {
@@ -53,7 +53,7 @@ fn seen_elsewhere(told: &[u8], untold: &[u8]) -> (World, SessionId) {
 }
 
 #[test]
-fn what_no_server_has_is_not_waited_for_and_what_one_may_have_is_for_two_seconds() {
+fn attach_waits_two_seconds_only_if_a_server_may_have_the_events() {
     let (mut world, ann) = seen_elsewhere(&[2, 3], &[]);
     assert_eq!(world.heard(ann)[0], "welcome ann", "all servers have said what they hold");
     for (told, untold) in [(&[2][..], &[][..]), (&[2], &[3])] {
@@ -70,7 +70,7 @@ fn what_no_server_has_is_not_waited_for_and_what_one_may_have_is_for_two_seconds
 }
 
 #[test]
-fn so_many_sessions_are_let_in_and_no_more() {
+fn session_count_is_bounded() {
     let mut world = world(Limits { sessions: 2, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     world.guest("bob");
@@ -89,7 +89,7 @@ fn so_many_sessions_are_let_in_and_no_more() {
 }
 
 #[test]
-fn so_many_rooms_are_named_at_the_door_and_no_more() {
+fn rooms_in_attach_are_bounded() {
     let mut world = world(Limits::default());
     let rooms = |n: usize| {
         (0..n).map(|n| Opened { room: format!("room-{n}"), since: Hlc::default() }).collect()
@@ -102,7 +102,7 @@ fn so_many_rooms_are_named_at_the_door_and_no_more() {
 }
 
 #[test]
-fn whoever_comes_back_to_a_room_whose_suffix_makes_its_name_too_long_finds_it_open() {
+fn room_with_overlong_suffixed_name_reopens() {
     let name = "x".repeat(64);
     let founded = |room, seq| {
         let (key, founder) = (Key { seq, ..Key::MIN }, AccountId::new(5));
@@ -119,7 +119,7 @@ fn whoever_comes_back_to_a_room_whose_suffix_makes_its_name_too_long_finds_it_op
 }
 
 #[test]
-fn whoever_asks_for_no_name_is_a_guest_by_number() {
+fn attach_without_nick_gets_numbered_guest_name() {
     let mut world = world(Limits::default());
     let id = world.attach(Attach { nick: None, ..guest("x") });
     let welcome = world.welcome(id);
@@ -130,7 +130,7 @@ fn whoever_asks_for_no_name_is_a_guest_by_number() {
 }
 
 #[test]
-fn a_token_carries_what_not_every_server_has_and_tells_what_is_new_since_the_last() {
+fn token_covers_unreplicated_events_and_sends_delta() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let own = Log::of(world.replica.node.config.me.origin);
@@ -141,7 +141,7 @@ fn a_token_carries_what_not_every_server_has_and_tells_what_is_new_since_the_las
     let again = world.again(&first, Vec::new());
     assert_eq!(covered(&world.welcome(again).token), Vector::new(), "it is on both disks");
     world.give(Input::SessionDown(again));
-    // Of two logs one grows.
+    // One of two logs grows.
     super::deliver::told_by_s2(&mut world, 1, &[(0, 1, "one")]);
     world.pass_ms(2000);
     world.take(ann);
@@ -156,7 +156,7 @@ fn a_token_carries_what_not_every_server_has_and_tells_what_is_new_since_the_las
 }
 
 #[test]
-fn a_session_that_lost_lines_gets_no_token_until_it_knows() {
+fn session_with_gap_gets_no_token_until_told() {
     let limits = Limits { session_queue_bytes: 2000, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
@@ -177,7 +177,7 @@ fn a_session_that_lost_lines_gets_no_token_until_it_knows() {
 }
 
 #[test]
-fn tokens_of_sessions_that_came_at_about_one_time_are_due_in_one_moment() {
+fn tokens_of_nearby_attaches_are_batched() {
     let mut world = world(Limits::default());
     world.pass_ms(7);
     for n in 0..10 {
@@ -186,12 +186,12 @@ fn tokens_of_sessions_that_came_at_about_one_time_are_due_in_one_moment() {
     }
     let moments: std::collections::BTreeSet<u64> =
         world.replica.chat.sessions.due.tokens.iter().map(|(at, _)| at.as_micros()).collect();
-    // A second later, each at one of twenty moments in it.
+    // They are due a second later, rounded to a twentieth of it.
     assert_eq!(moments, [2_050_000].into());
 }
 
 #[test]
-fn a_device_that_comes_back_does_not_give_its_account_the_old_name_again() {
+fn returning_device_does_not_restore_old_nick() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     let (token, cursor) = (welcome.token, (**world.replica.durable()).clone());
@@ -207,7 +207,7 @@ fn a_device_that_comes_back_does_not_give_its_account_the_old_name_again() {
 }
 
 #[test]
-fn whoever_attaches_under_another_name_each_time_pays_for_the_names() {
+fn nick_changes_through_attach_are_charged() {
     let mut world = with_disk(Limits { session_rate: 100, ..Limits::default() }, 1);
     let (_, welcome) = world.guest("ann");
     for n in 0..20 {
@@ -221,7 +221,7 @@ fn whoever_attaches_under_another_name_each_time_pays_for_the_names() {
 }
 
 #[test]
-fn what_somebody_writes_stands_after_what_he_saw_where_the_clock_is_ahead() {
+fn writes_are_ordered_after_timestamp_seen_elsewhere() {
     let mut world = with_disk(Limits::default(), 1);
     let (_, welcome) = world.guest("ann");
     let (cluster, account) = (ClusterId::new(1), welcome.account);

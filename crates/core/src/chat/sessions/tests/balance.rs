@@ -1,5 +1,4 @@
-//! Clients that are asked to go where there are fewer, and what those take along who go by
-//! themselves.
+//! Moving clients to less loaded servers, and the token that a detaching client takes along.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,10 +15,10 @@ use crate::types::token::{Token, TokenKey};
 use crate::wire::frame::{Frame, Load, Ping};
 use crate::wire::session::{Item, Plain, Request, ServerState, Welcome};
 
-/// The others and their clients.
+/// The other servers' client counts.
 type Others = BTreeMap<u8, u32>;
 
-/// `s1` of three that hear each other, and so many clients of it.
+/// `s1` of three linked servers, with this many clients.
 fn with_clients(clients: usize) -> (World, Vec<(SessionId, Welcome)>) {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     world.link(2);
@@ -28,8 +27,7 @@ fn with_clients(clients: usize) -> (World, Vec<(SessionId, Welcome)>) {
     (world, guests)
 }
 
-/// Seconds pass in which all servers live, and clients that are asked to go to a server do. Who went
-/// where.
+/// Advances time with all servers alive and clients moving as asked. Returns who moved where.
 fn live(world: &mut World, seconds: u64, others: &mut Others) -> Vec<(SessionId, String)> {
     let mut went = Vec::new();
     for _ in 0..seconds {
@@ -60,18 +58,18 @@ fn ask_rooms(world: &mut World, id: SessionId) {
 }
 
 #[test]
-fn those_who_wait_for_nothing_go_to_the_emptiest_server_until_it_is_even() {
+fn idle_clients_move_to_emptiest_server_until_balanced() {
     let (mut world, guests) = with_clients(30);
     let mut others = Others::from([(2, 5), (3, 0)]);
-    // These two asked before all others, and wait since: that a disk is read, and that a message which
-    // is on one disk of three is on another one.
+    // These two have been idle longest but are waiting: one for a disk read, and one for a message
+    // to reach a second disk.
     let [reads, waits] = [guests[0].0, guests[1].0];
     let request = world.request();
     let history = History { request, of: room("lobby"), before: None, limit: 1 };
     world.ask(reads, Request::from(history));
     world.say(waits, room("lobby"), 1, "on this disk alone");
     assert_eq!(live(&mut world, 119, &mut others), [], "they came only now");
-    // Whoever asks for something is there.
+    // Clients that send requests are active.
     let active: Vec<SessionId> = guests[2..12].iter().map(|(id, _)| *id).collect();
     active.iter().for_each(|id| ask_rooms(&mut world, *id));
 
@@ -87,7 +85,7 @@ fn those_who_wait_for_nothing_go_to_the_emptiest_server_until_it_is_even() {
 }
 
 #[test]
-fn whoever_is_to_say_something_again_is_left_alone_until_he_must_have_given_it_up() {
+fn client_with_pending_retry_is_not_moved() {
     let (mut world, guests) = with_clients(1);
     live(&mut world, 300, &mut Others::from([(2, 1), (3, 1)]));
     let (id, settled) = (guests[0].0, world.replica.node.config.timing.settled);
@@ -100,12 +98,12 @@ fn whoever_is_to_say_something_again_is_left_alone_until_he_must_have_given_it_u
 }
 
 #[test]
-fn whoever_comes_back_after_he_was_asked_is_left_alone_for_an_hour() {
+fn client_that_returns_is_exempt_for_an_hour() {
     let (mut world, guests) = with_clients(13);
     let mut others = Others::from([(2, 0), (3, 0)]);
     let went = live(&mut world, 140, &mut others);
     assert_eq!(went.len(), 8);
-    // Back they come: the others have as few as before.
+    // The clients return, so the other servers are as empty as before.
     others = Others::from([(2, 0), (3, 0)]);
     for (id, welcome) in &guests {
         if went.iter().any(|(gone, _)| gone == id) {
@@ -117,14 +115,14 @@ fn whoever_comes_back_after_he_was_asked_is_left_alone_for_an_hour() {
 }
 
 #[test]
-fn nobody_is_asked_where_the_operator_wants_none_to_be() {
+fn balancing_can_be_disabled() {
     let (mut world, _) = with_clients(30);
     std::sync::Arc::make_mut(&mut world.replica.node.config).timing.settled = Duration::ZERO;
     assert_eq!(live(&mut world, 300, &mut Others::from([(2, 0), (3, 0)])), []);
 }
 
 #[test]
-fn the_others_are_told_how_many_clients_are_here_and_at_once_that_none_are_taken() {
+fn load_is_broadcast_and_stop_is_announced_immediately() {
     let (mut world, guests) = with_clients(2);
     let loads = |world: &mut World| -> Vec<(LinkId, u32, ServerState)> {
         let sent = std::mem::take(&mut world.sent).into_iter();
@@ -152,7 +150,7 @@ fn the_others_are_told_how_many_clients_are_here_and_at_once_that_none_are_taken
 }
 
 #[test]
-fn whoever_says_goodbye_takes_along_a_token_that_covers_what_he_wrote() {
+fn detach_token_covers_clients_writes() {
     let (mut world, guests) = with_clients(1);
     let (ann, welcome) = &guests[0];
     let own = Log::of(world.replica.node.config.me.origin);
@@ -172,7 +170,7 @@ fn whoever_says_goodbye_takes_along_a_token_that_covers_what_he_wrote() {
 }
 
 #[test]
-fn whoever_is_yet_to_be_told_something_is_left_alone() {
+fn client_with_pending_output_is_not_moved() {
     let owes: [fn(&mut Owed); 3] = [
         |owed| assert_eq!(owed.gapped.insert(RoomId::new(1), Key::MIN), None),
         |owed| assert!(owed.hold_answer(1, Answer::Token) > 0),

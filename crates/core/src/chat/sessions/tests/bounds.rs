@@ -1,4 +1,4 @@
-//! What one session can make a server keep by what it asks: requests that wait, and messages said again.
+//! Bounds on the memory that one session can use through queued requests and retried messages.
 
 use super::world::*;
 use crate::chat::features::{Mark, Nick, Open, Topic};
@@ -13,7 +13,7 @@ use crate::wire::session::{
 };
 
 #[test]
-fn a_message_repeated_before_it_is_safe_is_one_wait_and_one_answer() {
+fn retries_of_pending_message_share_one_wait_and_ack() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::WhenToldTo;
@@ -28,7 +28,7 @@ fn a_message_repeated_before_it_is_safe_is_one_wait_and_one_answer() {
 }
 
 #[test]
-fn requests_that_wait_are_bounded_in_bytes() {
+fn queued_requests_are_bounded_in_bytes() {
     let limits = Limits { session_request_bytes: 100_000, ..Limits::default() };
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
@@ -46,7 +46,7 @@ fn requests_that_wait_are_bounded_in_bytes() {
 }
 
 #[test]
-fn what_is_too_long_is_refused_before_it_waits() {
+fn oversized_request_is_refused_before_queueing() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::WhenToldTo;
@@ -79,13 +79,13 @@ fn what_is_too_long_is_refused_before_it_waits() {
 }
 
 #[test]
-fn two_sessions_that_retry_one_message_write_it_once() {
+fn two_sessions_retrying_one_message_write_it_once() {
     let limits = Limits { recent_mids: 2, ..Limits::default() };
     let mut world = world(limits);
     let (ann, welcome) = world.guest("ann");
     let two = world.again(&welcome, Vec::new());
     world.take(two);
-    // An id below what memory knows: the disk is asked.
+    // An ID older than the cache requires a disk lookup.
     for n in 0..2 {
         world.say(ann, room("lobby"), n, "hello");
     }
@@ -109,7 +109,7 @@ fn two_sessions_that_retry_one_message_write_it_once() {
 }
 
 #[test]
-fn a_disk_that_is_behind_takes_no_more_by_any_way() {
+fn lagging_disk_refuses_writes_on_every_path() {
     let limits = Limits { unsaved_bytes: 5000, recent_mids: 2, ..Limits::default() };
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
@@ -121,7 +121,7 @@ fn a_disk_that_is_behind_takes_no_more_by_any_way() {
     let mid = Mid::at(WALL_MS - 5000, 9);
     let send = Send { request, to: room("lobby"), mid, text: "late".into(), level: Level::Stored };
     world.ask(ann, Request::Send(send));
-    // While the disk looks for it, the writes stand still.
+    // Writes stall during the lookup.
     world.fsync = Fsync::WhenToldTo;
     let bob = world.attach(guest("bob"));
     world.persist_all();
@@ -141,7 +141,7 @@ fn a_disk_that_is_behind_takes_no_more_by_any_way() {
 }
 
 #[test]
-fn requests_wait_up_to_exactly_their_bound_in_bytes() {
+fn request_queue_fills_exactly_to_byte_limit() {
     let one = Request::from(Mark { request: RequestId(1), shown: Vec::new() });
     let bytes = crate::chat::sessions::size::bytes(&one);
     let of_one = |session_request_bytes| Limits { session_request_bytes, ..Limits::default() };
@@ -162,7 +162,7 @@ fn requests_wait_up_to_exactly_their_bound_in_bytes() {
     }
 }
 
-/// Somebody whose requests wait: he opens a room, and the disk does not answer.
+/// A user whose requests are queued behind opening a room, because the disk does not respond.
 fn waiting(limits: Limits) -> (World, SessionId) {
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
@@ -173,7 +173,7 @@ fn waiting(limits: Limits) -> (World, SessionId) {
 }
 
 #[test]
-fn so_many_requests_wait_and_no_more() {
+fn queued_requests_are_bounded_in_number() {
     let (mut world, ann) = waiting(Limits { session_requests: 3, ..Limits::default() });
     let asked: Vec<RequestId> = (0..5).map(|n| world.say(ann, room("lobby"), n, "x")).collect();
     let busy = [asked[3], asked[4]].map(|request| (request, Code::Busy));
@@ -182,7 +182,7 @@ fn so_many_requests_wait_and_no_more() {
 
 #[test]
 #[should_panic(expected = "the inbox's bytes are counted")]
-fn requests_that_are_not_counted_break_a_rule() {
+fn uncounted_requests_violate_invariant() {
     let (mut world, ann) = waiting(Limits::default());
     world.say(ann, room("lobby"), 1, "x");
     world.replica.chat.sessions.all.get_mut(&ann).unwrap().asks.inbox.clear();
@@ -191,7 +191,7 @@ fn requests_that_are_not_counted_break_a_rule() {
 
 #[test]
 #[should_panic(expected = "a read knows its session")]
-fn a_read_of_which_nobody_knows_breaks_a_rule() {
+fn untracked_read_violates_invariant() {
     let (mut world, ann) = waiting(Limits::default());
     let session = world.replica.chat.sessions.all.get_mut(&ann).unwrap();
     session.asks.reading = Some((ReadToken(99), Reading::Missed));
@@ -199,7 +199,7 @@ fn a_read_of_which_nobody_knows_breaks_a_rule() {
 }
 
 #[test]
-fn a_mark_is_of_what_is_here_and_not_marked_yet() {
+fn mark_writes_only_known_unmarked_entries() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
     world.say(ann, account(of_bob.account), 1, "psst");
@@ -222,7 +222,7 @@ fn a_mark_is_of_what_is_here_and_not_marked_yet() {
 }
 
 #[test]
-fn a_request_marks_so_many_lines_and_no_more() {
+fn marks_per_request_are_bounded() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     let mut mark = |lines: usize| {
@@ -234,7 +234,7 @@ fn a_request_marks_so_many_lines_and_no_more() {
 }
 
 #[test]
-fn requests_that_wait_have_one_bound_over_all_clients_and_each_has_one_that_waits() {
+fn global_queue_limit_allows_one_request_per_client() {
     let mut world = world(Limits { requests_bytes: 100_000, ..Limits::default() });
     let waiting = |world: &mut World| {
         let (id, _) = world.guest("p");

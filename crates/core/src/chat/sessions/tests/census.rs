@@ -1,4 +1,4 @@
-//! The people and the rooms of the cluster, as its owner is told of them.
+//! The owner's lists of the cluster's users and rooms.
 
 use super::owner::{ask, owned};
 use super::world::*;
@@ -10,7 +10,7 @@ use crate::types::id::{AccountId, Mid, RoomId, SessionId};
 use crate::wire::session::{Item, Mode};
 
 #[test]
-fn the_owner_sees_who_there_is_and_which_rooms_and_nobody_else_does() {
+fn only_owner_can_list_users_and_rooms() {
     let (mut world, (ann, first), (bob, _)) = owned();
     world.open(bob, "tea", Mode::Join);
     let people = PeopleOfCluster::People(AccountId::new(0));
@@ -41,7 +41,7 @@ fn the_owner_sees_who_there_is_and_which_rooms_and_nobody_else_does() {
     assert!(behind.is_empty() && people.iter().any(|one| one.account == first));
 }
 
-/// The rooms behind that one, with how many members and ops they have, as the owner is told.
+/// The rooms after this one as listed for the owner, with their member and moderator counts.
 fn rooms_behind(world: &mut World, ann: SessionId, room: RoomId) -> Vec<(RoomId, u32, u32)> {
     let request = world.request();
     world.ask(ann, kit::asked(request, Mid::default(), &PeopleOfCluster::Rooms(room)));
@@ -55,7 +55,7 @@ fn rooms_behind(world: &mut World, ann: SessionId, room: RoomId) -> Vec<(RoomId,
 }
 
 #[test]
-fn the_owner_is_told_of_each_room_once_with_its_members_and_ops() {
+fn each_room_is_listed_once_with_counts() {
     let (mut world, (ann, _), (bob, _)) = owned();
     [bob, ann].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let tea = RoomId::public("tea");

@@ -1,4 +1,5 @@
-//! What is set once more: done without an event where it stands, and shown once where it does not yet.
+//! Duplicate changes: no event is written if the value is already set, and otherwise it is shown
+//! once.
 
 use super::world::*;
 use crate::chat::features::{Keep, Kick, Nick, Released, Role, Topic};
@@ -13,7 +14,7 @@ use crate::wire::session::{Attach, Mode, Opened, Request, Welcome};
 const NOTHING: [&str; 0] = [];
 const S2: Log = Log::of(Origin::at(WALL_MS, 2));
 
-/// s1 of two, linked, with ann, who founded the lobby and set its topic, and bob, who joined it.
+/// s1 of two linked servers. Ann founded the lobby and set its topic, and bob joined it.
 fn lobby() -> (World, SessionId, Welcome) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
@@ -34,7 +35,7 @@ fn topic(text: &str) -> impl FnOnce(RequestId) -> Topic {
     move |request| Topic { request, room: "lobby".into(), text }
 }
 
-/// A change as programs ask for it that name it.
+/// A change as sent by clients that give it an ID.
 fn named<A: Released>(name: u128, ask: impl FnOnce(RequestId) -> A) -> impl FnOnce(u64) -> Request {
     move |n| ask(RequestId(n)).named(RequestId(n), Mid::at(WALL_MS, name))
 }
@@ -60,7 +61,7 @@ fn at_s2(text: &str, by: AccountId) -> Event {
     first_event(WALL_MS + 500, by, topic)
 }
 
-/// Ann comes again with what she has seen.
+/// Reattaches ann with this cursor.
 fn again(world: &mut World, welcome: &Welcome, cursor: Vector) -> (SessionId, Vec<String>) {
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
     let token = welcome.token.clone();
@@ -71,7 +72,7 @@ fn again(world: &mut World, welcome: &Welcome, cursor: Vector) -> (SessionId, Ve
 }
 
 #[test]
-fn what_is_so_already_is_done_and_no_event() {
+fn redundant_change_writes_no_event() {
     let (mut world, ann, _) = lobby();
     for ask in [op, keep, kick] {
         assert_eq!(world.asks(ann, ask).len(), 2, "it is shown and answered");
@@ -84,7 +85,7 @@ fn what_is_so_already_is_done_and_no_event() {
 }
 
 #[test]
-fn a_topic_that_was_asked_for_again_at_another_server_is_shown_once() {
+fn topic_retried_on_another_server_is_shown_once() {
     let (mut world, ann, welcome) = lobby();
     let own = Log::of(world.replica.node.config.me.origin);
     let before = world.replica.durable().upto(own) - 1;
@@ -99,14 +100,14 @@ fn a_topic_that_was_asked_for_again_at_another_server_is_shown_once() {
 }
 
 #[test]
-fn the_same_topic_of_somebody_else_is_shown() {
+fn same_topic_by_another_user_is_shown() {
     let (mut world, ann, _) = lobby();
     world.hears([at_s2("tea", AccountId::new(5))]);
     assert_eq!(world.heard(ann), ["ann sets the topic: tea"]);
 }
 
 #[test]
-fn whoever_saw_elsewhere_what_is_not_here_sets_anew_what_stands_here() {
+fn client_ahead_of_server_rewrites_unchanged_value() {
     let (mut world, _, welcome) = lobby();
     let seen = [(Log::of(Origin::at(WALL_MS, 7)), 1)].into_iter().collect();
     let (two, _) = again(&mut world, &welcome, seen);
@@ -116,10 +117,10 @@ fn whoever_saw_elsewhere_what_is_not_here_sets_anew_what_stands_here() {
 }
 
 #[test]
-fn a_topic_repeated_after_a_fail_over_is_written_and_shown_once_though_another_was_set_since() {
+fn topic_retried_after_failover_does_not_override_later_topic() {
     let (mut world, ann, welcome) = lobby();
     let (eve, _) = world.guest("eve");
-    // Server 2 died before it said that it had it.
+    // Server 2 died before acknowledging it.
     world.hears([at_s2("milk", welcome.account)]);
     world.asks(eve, |n| topic("cocoa")(RequestId(n)).into());
     assert_eq!(world.heard(ann), ["ann sets the topic: milk", "eve sets the topic: cocoa"]);
@@ -129,7 +130,7 @@ fn a_topic_repeated_after_a_fail_over_is_written_and_shown_once_though_another_w
 }
 
 #[test]
-fn a_change_repeated_while_it_is_written_is_written_once_and_answered_when_it_is_on_the_disk() {
+fn change_retried_during_write_is_written_once_and_answered_when_durable() {
     let (mut world, ann, welcome) = lobby();
     let two = world.again(&welcome, Vec::new());
     world.take(two);
@@ -144,7 +145,7 @@ fn a_change_repeated_while_it_is_written_is_written_once_and_answered_when_it_is
 }
 
 #[test]
-fn a_name_asked_for_again_is_answered_with_the_one_that_stands() {
+fn retried_nick_change_returns_current_nick() {
     let (mut world, ann, _) = lobby();
     let nick = |nick: &str| {
         let nick = nick.to_string();
@@ -156,7 +157,7 @@ fn a_name_asked_for_again_is_answered_with_the_one_that_stands() {
 }
 
 #[test]
-fn a_change_may_have_the_name_of_a_message() {
+fn change_may_share_id_with_message() {
     let (mut world, ann, _) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     world.take(ann);
@@ -165,7 +166,7 @@ fn a_change_may_have_the_name_of_a_message() {
 }
 
 #[test]
-fn a_rank_and_how_long_a_room_keeps_lines_are_shown_once_though_set_at_two_servers() {
+fn rank_and_retention_set_on_two_servers_are_shown_once() {
     let (mut world, ann, _) = lobby();
     for ask in [op, keep] {
         world.asks(ann, ask);
@@ -180,7 +181,7 @@ fn a_rank_and_how_long_a_room_keeps_lines_are_shown_once_though_set_at_two_serve
 }
 
 #[test]
-fn whoever_asks_for_a_name_again_is_told_when_the_others_had_their_say_again() {
+fn retried_nick_claim_waits_for_peers_again() {
     let (mut world, ann, _) = lobby();
     let anna = |request| Nick { request, nick: "anna".into() };
     world.asks(ann, named(1, anna));

@@ -1,4 +1,4 @@
-//! A clock that is set while clients write.
+//! Clock changes while clients write.
 
 use std::time::Duration;
 
@@ -13,13 +13,13 @@ use crate::wire::session::{Code, Level, Request, Send, ServerState};
 
 const DAY_MS: u64 = 86_400_000;
 
-/// A server answers a ping. Its clock is right.
+/// A peer with a correct clock answers a ping.
 fn tells_clock(world: &mut World, n: u64) {
     let (sent_micros, clock_ms) = (world.now.time.as_micros(), world.now.wall_ms);
     world.give(Input::Frame(LinkId(n), Frame::Pong(Ping { sent_micros, clock_ms })));
 }
 
-/// One of three that knows the others' clocks.
+/// One of three servers, which knows the others' clocks.
 fn one_of_three() -> World {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     for n in [2, 3] {
@@ -31,14 +31,14 @@ fn one_of_three() -> World {
 }
 
 #[test]
-fn a_clock_that_is_set_stamps_nothing_before_it_is_judged() {
+fn changed_clock_is_not_used_before_it_is_checked() {
     for ahead in [DAY_MS, 1500] {
         let mut world = one_of_three();
         let (ann, _) = world.guest("ann");
         let events = world.written.len();
         let right = world.now.wall_ms;
 
-        // No ping comes between.
+        // No ping arrives in between.
         world.now.wall_ms = right + ahead;
         world.say(ann, room("lobby"), 1, "by which clock?");
 
@@ -46,7 +46,7 @@ fn a_clock_that_is_set_stamps_nothing_before_it_is_judged() {
         assert_eq!(codes, [Code::ClockSkew]);
         assert_eq!(world.written.len(), events, "nothing was stamped");
 
-        // Nor has it to wait when it is right again.
+        // There is also no wait once the clock is right again.
         world.now.wall_ms = right;
         world.say(ann, room("lobby"), 2, "by this one");
         assert_eq!(refused(&world.take(ann)), []);
@@ -55,7 +55,7 @@ fn a_clock_that_is_set_stamps_nothing_before_it_is_judged() {
 }
 
 #[test]
-fn after_all_stood_still_no_server_takes_its_clock_for_wrong() {
+fn pause_of_all_servers_does_not_discredit_clocks() {
     let mut world = one_of_three();
     let (ann, _) = world.guest("ann");
     world.give(Input::LinkDown(LinkId(3)));
@@ -71,7 +71,7 @@ fn after_all_stood_still_no_server_takes_its_clock_for_wrong() {
 }
 
 #[test]
-fn a_clock_that_is_set_right_is_believed_at_once() {
+fn small_clock_correction_is_accepted_immediately() {
     let mut world = one_of_three();
     let (ann, _) = world.guest("ann");
     world.now.wall_ms += 500;
@@ -101,10 +101,10 @@ fn with_an_estimated_time_ids_from_a_right_clock_are_accepted_once() {
 }
 
 #[test]
-fn who_slept_and_wakes_alone_takes_writes_when_a_majority_confirms_the_clock() {
+fn resumed_server_accepts_writes_once_majority_confirms_clock() {
     let mut world = one_of_three();
     let (ann, _) = world.guest("ann");
-    // The machine was suspended: its wall clock went on, right, and its steady clock did not.
+    // The host was suspended: its wall clock advanced correctly, but its monotonic clock did not.
     world.now.wall_ms += 3_600_000;
     for n in [2, 3] {
         world.give(Input::LinkDown(LinkId(n)));

@@ -1,4 +1,4 @@
-//! One run of a server that goes on twice.
+//! A server run that continues twice because its host was cloned.
 
 use super::start::link_up;
 use super::world::*;
@@ -12,7 +12,7 @@ use crate::wire::session::{Code, Item, Level, Request, Send, Sent, ServerState};
 
 const OWN: Log = Log::of(Origin::at(WALL_MS, 1));
 
-/// A server of three that has said something; the chain of its log.
+/// One of three servers after sending a message, with its log's chain hash.
 fn one_of_three() -> (World, SessionId, u64) {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     for n in [2, 3] {
@@ -31,7 +31,7 @@ fn say(world: &mut World, id: SessionId, mid: u128) {
     world.ask(id, Request::Send(Send { request, to, mid, text, level }));
 }
 
-/// Another server says that its disk holds all of the log, with that chain.
+/// A peer reports that it has the whole log, with this chain hash.
 fn has_all(world: &mut World, n: u64, chain: u64) {
     let have = Have { log: OWN, upto: world.written.len() as u64, chain };
     world.give(Input::Frame(LinkId(n), Frame::Have(Haves { haves: vec![have] })));
@@ -46,7 +46,7 @@ fn sent(items: &[std::sync::Arc<Item>]) -> Vec<(Level, u16)> {
 }
 
 #[test]
-fn what_another_disk_holds_under_the_names_of_a_cloned_run_counts_for_nothing() {
+fn peers_copy_of_forked_log_does_not_count_as_replica() {
     let (mut world, ann, chain) = one_of_three();
     has_all(&mut world, 2, chain ^ 1);
     assert_eq!(sent(&world.take(ann)), [], "it is something else");
@@ -55,7 +55,7 @@ fn what_another_disk_holds_under_the_names_of_a_cloned_run_counts_for_nothing() 
 }
 
 #[test]
-fn a_run_that_goes_on_twice_takes_no_more_writes() {
+fn cloned_run_refuses_writes() {
     let (mut world, ann, chain) = one_of_three();
     has_all(&mut world, 2, chain);
     assert_eq!(sent(&world.take(ann)), [(Level::Replicated, 2)]);

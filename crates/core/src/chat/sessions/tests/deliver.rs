@@ -1,4 +1,4 @@
-//! Who is shown what: late, moved, missed and dropped lines.
+//! Event delivery: late, moved, missed and dropped entries.
 
 use std::sync::Arc;
 
@@ -15,12 +15,12 @@ use crate::wire::session::{Attach, Mode, Opened, Plain, Request};
 
 const NOTHING: [&str; 0] = [];
 
-/// What zoe said at server 2, with its stamps in milliseconds after the beginning.
+/// Delivers zoe's messages from server 2, with timestamps in milliseconds after the start.
 pub(super) fn told_by_s2(world: &mut World, from: u64, said: &[(u64, u128, &str)]) {
     told_of(world, 2, from, said);
 }
 
-/// What zoe said at another server, as server 2 tells it.
+/// Delivers zoe's messages from another server, relayed by server 2.
 fn told_of(world: &mut World, server: u128, from: u64, said: &[(u64, u128, &str)]) {
     let log = Log::of(Origin::at(WALL_MS, server));
     let event = |seq: u64, at: u64, mid: u128, text: &str| {
@@ -58,13 +58,13 @@ fn lobby(limits: Limits) -> (World, SessionId, crate::wire::session::Welcome) {
 }
 
 #[test]
-fn a_line_more_than_a_second_older_than_the_newest_is_late() {
+fn entry_over_a_second_older_than_newest_is_late() {
     let (mut world, ann, _) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(1500, 1, "one")]);
     world.say(ann, room("lobby"), 9, "mine");
     world.take(ann);
     let (mut other, bob, _) = lobby(Limits::default());
-    // Logs rise; so the older lines come from another log.
+    // Timestamps rise within a log, so older entries must come from another.
     other.now.wall_ms += 1500;
     other.say(bob, room("lobby"), 1, "now");
     let now = other.written.last().unwrap().hlc.ms() - WALL_MS;
@@ -74,13 +74,13 @@ fn a_line_more_than_a_second_older_than_the_newest_is_late() {
 }
 
 #[test]
-fn a_stamp_far_ahead_of_the_clock_makes_nothing_late() {
+fn far_future_timestamp_makes_nothing_late() {
     let (mut world, ann, _) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(2001, 1, "ahead")]);
     assert_eq!(world.heard(ann), ["zoe: ahead"]);
     world.say(ann, room("lobby"), 1, "now");
     assert_eq!(world.heard(ann)[0], "ann: now");
-    // As far ahead as clocks may differ, it counts.
+    // A timestamp within the allowed skew counts.
     let (mut world, ann, _) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(2000, 1, "ahead")]);
     world.take(ann);
@@ -93,7 +93,7 @@ fn a_stamp_far_ahead_of_the_clock_makes_nothing_late() {
 }
 
 #[test]
-fn a_clock_that_was_ahead_makes_nothing_late_once_it_is_mended() {
+fn corrected_clock_makes_nothing_late() {
     let (mut world, ann, _) = lobby(Limits::default());
     world.now.wall_ms += 600_000;
     told_by_s2(&mut world, 1, &[(600_000, 1, "ahead")]);
@@ -103,13 +103,13 @@ fn a_clock_that_was_ahead_makes_nothing_late_once_it_is_mended() {
 }
 
 #[test]
-fn a_message_that_came_earlier_elsewhere_moves_and_its_copies_are_silent() {
+fn earlier_duplicate_moves_message_and_later_ones_are_silent() {
     let (mut world, ann, _) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(500, 1, "one")]);
     assert_eq!(world.heard(ann), ["zoe: one"]);
     told_by_s2(&mut world, 2, &[(600, 1, "one")]);
     assert_eq!(world.heard(ann), NOTHING, "once more, later");
-    // Another server took it earlier.
+    // Another server accepted it earlier.
     let log = Log::of(Origin::at(WALL_MS, 7));
     let entry = &world.disk.as_ref().unwrap().logs[&Log::of(Origin::at(WALL_MS, 2))][0];
     let event = Event { hlc: Hlc::at_ms(WALL_MS + 100), ..(*entry.event).clone() };
@@ -119,7 +119,7 @@ fn a_message_that_came_earlier_elsewhere_moves_and_its_copies_are_silent() {
     assert_eq!(world.heard(ann), ["moved zoe: one"]);
 }
 
-/// Comes again with what it has seen.
+/// Reattaches with this cursor.
 fn again(
     world: &mut World,
     welcome: &crate::wire::session::Welcome,
@@ -134,7 +134,7 @@ fn again(
 }
 
 #[test]
-fn whoever_comes_again_is_told_what_he_missed_and_no_more() {
+fn reattach_delivers_exactly_what_was_missed() {
     let limits = [Limits::default(), Limits { recent_lines: 1, ..Limits::default() }];
     for limits in limits {
         let (mut world, ann, welcome) = lobby(limits);
@@ -151,13 +151,13 @@ fn whoever_comes_again_is_told_what_he_missed_and_no_more() {
         assert_eq!(said, ["welcome ann", "ann: 3", "ann: 4", "zoe: five"]);
         assert_eq!(again(&mut world, &welcome, cursor(upto, 1)), ["welcome ann"]);
         assert_eq!(again(&mut world, &welcome, cursor(upto - 1, 1)), ["welcome ann", "ann: 4"]);
-        // Who has seen nothing is told nothing: he reads the room.
+        // A client with an empty cursor gets no catch-up, and reads the room instead.
         assert_eq!(again(&mut world, &welcome, Vector::new()), ["welcome ann"]);
     }
 }
 
 #[test]
-fn whoever_missed_more_than_is_read_is_told_of_a_gap() {
+fn missing_more_than_scan_limit_reports_gap() {
     let limits = Limits { recent_lines: 1, since_scan: 3, ..Limits::default() };
     let (mut world, ann, welcome) = lobby(limits);
     for n in 1..=6 {
@@ -170,7 +170,7 @@ fn whoever_missed_more_than_is_read_is_told_of_a_gap() {
 }
 
 #[test]
-fn direct_messages_wait_for_whoever_takes_them() {
+fn direct_messages_wait_for_session_that_accepts_them() {
     let (mut world, ann, _) = lobby(Limits::default());
     let (bob, welcome) = world.guest("bob");
     world.give(Input::SessionDown(bob));
@@ -190,10 +190,10 @@ fn direct_messages_wait_for_whoever_takes_them() {
 }
 
 #[test]
-fn what_a_client_saw_elsewhere_is_waited_for_two_seconds() {
+fn attach_waits_two_seconds_for_events_seen_elsewhere() {
     let (mut world, _, welcome) = lobby(Limits::default());
     let s2 = Log::of(Origin::at(WALL_MS, 2));
-    // s2 claims it, so it can come.
+    // s2 claims to have it, so it may arrive.
     let have = crate::wire::frame::Have { log: s2, upto: 1, chain: 5 };
     world.give(Input::Frame(LinkId(2), Frame::Have(Haves { haves: vec![have] })));
     let rooms = vec![Opened { room: "lobby".into(), since: Hlc::default() }];
@@ -215,7 +215,7 @@ fn what_a_client_saw_elsewhere_is_waited_for_two_seconds() {
         panic!("{told:?}")
     };
     assert_eq!(welcome.stale, [(s2.origin, 1)]);
-    // What nobody claims is not worth waiting for.
+    // Events that no server claims are not waited for.
     let nowhere: Vector = [(Log::of(Origin::new(9)), 1)].into_iter().collect();
     world.give(Input::LinkDown(LinkId(2)));
     world.link(2);
@@ -224,7 +224,7 @@ fn what_a_client_saw_elsewhere_is_waited_for_two_seconds() {
 }
 
 #[test]
-fn what_was_seen_of_a_log_of_which_there_are_two_is_called_stale() {
+fn cursor_into_forked_log_is_reported_stale() {
     let (mut world, _, welcome) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(1, 7, "of the one")]);
     let log = Log::of(Origin::at(WALL_MS, 2));
@@ -238,7 +238,7 @@ fn what_was_seen_of_a_log_of_which_there_are_two_is_called_stale() {
     assert_eq!(world.welcome(three).stale, [(log.origin, 1)], "it may have seen the other one's");
 }
 
-/// Of ann's queue of 2000 bytes nothing leaves while bob says more than fits.
+/// Ann's 2000-byte queue does not drain while bob sends more than fits.
 fn slow() -> (World, SessionId, SessionId) {
     let limits = Limits { session_queue_bytes: 2000, ..Limits::default() };
     let (mut world, ann, _) = lobby(limits);
@@ -253,7 +253,7 @@ fn slow() -> (World, SessionId, SessionId) {
 }
 
 #[test]
-fn a_client_that_is_slow_loses_lines_and_not_its_connection() {
+fn slow_client_loses_entries_but_not_connection() {
     let (mut world, ann, bob) = slow();
     let told = world.told.iter().filter(|(id, ..)| *id == ann);
     let costs: Vec<usize> = told.map(|(.., cost)| *cost).collect();
@@ -267,7 +267,7 @@ fn a_client_that_is_slow_loses_lines_and_not_its_connection() {
 }
 
 #[test]
-fn half_a_queue_is_room_enough_to_say_what_was_lost() {
+fn gap_is_reported_when_queue_is_half_empty() {
     let (mut world, ann, _) = slow();
     let queued = world.replica.chat.sessions.all[&ann].owed.queue.bytes();
     let gaps = |world: &mut World| {
@@ -284,7 +284,7 @@ fn half_a_queue_is_room_enough_to_say_what_was_lost() {
 }
 
 #[test]
-fn a_retry_that_waits_is_answered_after_the_gap_it_could_hide() {
+fn ack_is_sent_after_gap_that_it_could_hide() {
     let (mut world, ann, _) = slow();
     world.say(ann, room("lobby"), 50, "mine");
     let queued = world.replica.chat.sessions.all[&ann].owed.queue.bytes();
@@ -296,7 +296,7 @@ fn a_retry_that_waits_is_answered_after_the_gap_it_could_hide() {
 }
 
 #[test]
-fn reading_everything_again_goes_on_in_pieces_and_tells_its_end() {
+fn verification_proceeds_in_chunks_and_reports_completion() {
     let (mut world, ann, _) = lobby(Limits::default());
     for n in 1..=3 {
         world.say(ann, room("lobby"), n, "x");
@@ -318,14 +318,14 @@ fn reading_everything_again_goes_on_in_pieces_and_tells_its_end() {
     said.retain(|line| line != "token");
     let first = format!("#5 verified {events} events");
     assert_eq!(said, [first.clone(), format!("{first}, done")]);
-    // And again, when it is over; a disk that cannot be read is told.
+    // It can run again afterwards, and a read failure is reported.
     world.asks(ann, verify);
     world.read_done(crate::store::Rows::Failed("bad sector".into()));
     assert_eq!(world.heard(ann), ["#7 verified 0 events, done: bad sector"]);
 }
 
-/// What bob is told who opens the lobby while the disk takes its time, with a token in between; and
-/// what whoever opens it after that is told.
+/// What bob receives on opening the lobby during a slow disk read, with a token in between, and
+/// what a later user receives.
 fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Vec<String>; 2] {
     let (mut world, ann, _) = lobby(Limits::default());
     told_by_s2(&mut world, 1, &[(100, 1, "one"), (200, 2, "two"), (300, 3, "three")]);
@@ -359,7 +359,7 @@ fn opened_while(last: u32, meanwhile: impl FnOnce(&mut World, SessionId)) -> [Ve
 }
 
 #[test]
-fn what_happens_while_a_room_is_read_is_among_its_last_lines_and_not_told_after_them() {
+fn entries_during_open_are_merged_into_initial_history() {
     let [bob, eve] = opened_while(5, |world, ann| {
         world.say(ann, room("lobby"), 11, "meanwhile");
         world.say(ann, room("tea"), 12, "elsewhere");
@@ -372,7 +372,7 @@ fn what_happens_while_a_room_is_read_is_among_its_last_lines_and_not_told_after_
     });
     assert_eq!(bob, ["open lobby: ann: five"], "the last one");
     assert_eq!(bob, eve);
-    // What is older than all that is read belongs to the page before, if there is one.
+    // An entry older than everything read belongs to the previous page, if there is one.
     for (last, lines) in
         [(3, "one | zoe: two | zoe: three"), (4, "late | zoe: one | zoe: two | zoe: three")]
     {
@@ -383,11 +383,11 @@ fn what_happens_while_a_room_is_read_is_among_its_last_lines_and_not_told_after_
     let [bob, eve] = opened_while(5, |world, _| told_of(world, 7, 1, &[(150, 3, "three")]));
     assert_eq!(bob, ["open lobby: zoe: one | zoe: three | zoe: two"], "it has moved");
     assert_eq!(bob, eve);
-    // Out of what is read: it is read again.
+    // An entry moves out of the range read, so the room is read again.
     let [bob, eve] = opened_while(1, |world, _| told_of(world, 7, 1, &[(50, 3, "three")]));
     assert_eq!(bob, ["open lobby: zoe: two"]);
     assert_eq!(bob, eve);
-    // A floor came over all of it.
+    // A retention cutoff covers all of it.
     let [bob, eve] = opened_while(5, |world, _| {
         let nobody = (RoomId::public("lobby"), AccountId::new(0), Mid::new(0));
         let floor =
@@ -397,7 +397,7 @@ fn what_happens_while_a_room_is_read_is_among_its_last_lines_and_not_told_after_
     });
     assert_eq!(bob, ["open lobby: "]);
     assert_eq!(bob, eve);
-    // What happens besides is no line of a page, and takes no place of one.
+    // Other events are not part of a page and displace no message.
     let [bob, eve] = opened_while(1, |world, ann| {
         world.open(ann, "lobby", Mode::Join);
     });
@@ -406,8 +406,8 @@ fn what_happens_while_a_room_is_read_is_among_its_last_lines_and_not_told_after_
 }
 
 #[test]
-fn a_queue_is_filled_to_its_bound_and_its_overflow_is_told_to_the_operator() {
-    // What one line costs.
+fn queue_fills_to_limit_and_overflow_is_logged() {
+    // Measure the size of one entry.
     let (mut world, ann, _) = lobby(Limits::default());
     let (bob, _) = world.guest("bob");
     world.open(bob, "lobby", Mode::Watch);
@@ -431,7 +431,7 @@ fn a_queue_is_filled_to_its_bound_and_its_overflow_is_told_to_the_operator() {
 }
 
 #[test]
-fn a_conversation_of_others_is_nobody_elses_who_comes_again() {
+fn catch_up_excludes_other_users_direct_messages() {
     let (mut world, ann, _) = lobby(Limits::default());
     let ((bob, of_bob), (_, of_eve)) = (world.guest("bob"), world.guest("eve"));
     world.give(Input::SessionDown(bob));
@@ -454,10 +454,10 @@ fn a_conversation_of_others_is_nobody_elses_who_comes_again() {
 }
 
 #[test]
-fn a_name_that_somebody_had_before_is_taken_away_and_its_session_told() {
+fn earlier_claim_takes_nick_and_session_is_told() {
     let (mut world, ann, _) = lobby(Limits::default());
     let (bob, _) = world.guest("bob");
-    // At another server somebody took it a while ago.
+    // Someone claimed it earlier on another server.
     let name = crate::types::event::Nick { nick: "ann".into(), before: "x".into() };
     let (hlc, room) = (Hlc::at_ms(WALL_MS - 5000), RoomId::new(0));
     world.hears([Event { hlc, room, ..first_event(WALL_MS, AccountId::new(5), name) }]);
@@ -465,13 +465,13 @@ fn a_name_that_somebody_had_before_is_taken_away_and_its_session_told() {
     let [told] = &said[..] else { panic!("{said:?}") };
     assert!(told.starts_with("named ann~") && told.ends_with(", for ann is taken"), "{told}");
     assert_eq!(world.heard(bob), NOTHING);
-    // It is told once.
+    // The session is told only once.
     told_by_s2(&mut world, 2, &[(10, 2, "hello")]);
     assert_eq!(world.heard(ann), ["zoe: hello"]);
 }
 
 #[test]
-fn whoever_waits_at_the_door_is_told_his_name_by_the_welcome_alone() {
+fn attaching_session_learns_nick_only_from_welcome() {
     let (mut world, ann, welcome) = lobby(Limits::default());
     let s2 = Log::of(Origin::at(WALL_MS, 2));
     let have = crate::wire::frame::Have { log: s2, upto: 1, chain: 5 };

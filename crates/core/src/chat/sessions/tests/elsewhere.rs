@@ -1,4 +1,4 @@
-//! What one server does with what another tells it, and with what it knew of people who went.
+//! How a server uses state from other servers, and what it remembers of users who disconnected.
 
 use super::accounts::{PASSWORD, come_in, devices, log_in, register, registered};
 use super::invited::invite;
@@ -22,7 +22,7 @@ use crate::wire::frame::{Events, Frame, Word, Words};
 use crate::wire::session::{CloseMode, Mode, Request};
 
 #[test]
-fn whoever_another_server_saw_where_somebody_banned_came_from_is_kept_out_here() {
+fn address_ban_applies_to_address_reported_by_peer() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -45,7 +45,7 @@ fn whoever_another_server_saw_where_somebody_banned_came_from_is_kept_out_here()
 }
 
 #[test]
-fn whoever_got_in_at_another_server_lately_costs_no_slow_hash_here() {
+fn recent_login_on_peer_skips_slow_hash() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -62,7 +62,7 @@ fn whoever_got_in_at_another_server_lately_costs_no_slow_hash_here() {
 }
 
 #[test]
-fn a_list_of_devices_says_which_of_them_asks() {
+fn device_list_marks_requesting_device() {
     let (mut world, ..) = registered();
     let phone = log_in(&mut world, 2, "ann", PASSWORD).unwrap();
     come_in(&mut world, &phone);
@@ -73,7 +73,7 @@ fn a_list_of_devices_says_which_of_them_asks() {
 }
 
 #[test]
-fn whoever_was_away_and_went_is_here_when_he_comes_again() {
+fn away_status_is_cleared_after_disconnect() {
     let mut world = with_disk(Limits::default(), 1);
     let (bob, welcome) = world.guest("bob");
     assert_eq!(ask(&mut world, bob, &Away { why: Some("tea".into()) }), "done");
@@ -86,7 +86,7 @@ fn whoever_was_away_and_went_is_here_when_he_comes_again() {
     assert!(!is_away(&world));
 }
 
-/// Another server is told all that this one has written since that one started.
+/// Replicates to another server everything that this one wrote since that one started.
 fn passes_on(world: &World, other: &mut World) {
     let log = Log::of(world.replica.node.config.me.origin);
     let known = usize::try_from(other.replica.durable().upto(log)).unwrap();
@@ -98,7 +98,7 @@ fn passes_on(world: &World, other: &mut World) {
 }
 
 #[test]
-fn a_server_does_not_wake_up_for_the_settings_of_somebody_who_is_elsewhere() {
+fn remote_users_settings_schedule_no_wakeup() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -110,7 +110,7 @@ fn a_server_does_not_wake_up_for_the_settings_of_somebody_who_is_elsewhere() {
 }
 
 #[test]
-fn an_invitation_that_was_used_at_another_server_is_used() {
+fn invitation_used_on_peer_counts_as_used() {
     let (mut world, (ann, _), _) = owned();
     let secret = invite(&mut world, ann, None, 1);
     let mut other = with_disk_of(2, &world);
@@ -121,7 +121,7 @@ fn an_invitation_that_was_used_at_another_server_is_used() {
 }
 
 #[test]
-fn whoever_left_a_private_room_that_somebody_else_had_made_first_is_shown_no_more_of_it() {
+fn false_founder_who_left_private_room_loses_access() {
     let (mut world, _, (bob, second)) = owned();
     let mut other = with_disk_of(2, &world);
     let room = RoomId::public("den");

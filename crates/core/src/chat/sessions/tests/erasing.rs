@@ -1,4 +1,4 @@
-//! What is erased each hour, and what is counted for that.
+//! Hourly compaction, and the message counting for retention.
 
 use super::withheld::Elsewhere;
 use super::world::*;
@@ -15,7 +15,7 @@ use crate::wire::session::{Mode, Request};
 const HOUR_MS: u64 = 3_600_000;
 
 #[test]
-fn topics_that_were_replaced_are_erased_each_hour() {
+fn superseded_topics_are_erased_hourly() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
@@ -32,7 +32,7 @@ fn topics_that_were_replaced_are_erased_each_hour() {
 }
 
 #[test]
-fn a_room_is_counted_up_to_as_many_messages_as_any_may_keep() {
+fn message_count_is_capped_at_retention_maximum() {
     let (room, key) = (RoomId::new(1), Key::MIN);
     let keep = Retention { age_ms: 0, messages: 2_000_000 };
     let loaded = Loaded {
@@ -49,13 +49,13 @@ fn a_room_is_counted_up_to_as_many_messages_as_any_may_keep() {
 }
 
 #[test]
-fn a_message_that_moves_while_rooms_are_counted_has_them_counted_anew() {
+fn message_moving_during_count_forces_recount() {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
     let said = Body::Msg(Msg { nick: "zoe".into(), text: "hello".into() });
-    // Both servers took it at once, and the first one counts.
+    // Both servers accepted it concurrently, and the earlier key wins.
     let moved = [3, 2].map(|n: u8| {
         let frame = Elsewhere::new(n.into()).writes((said.kind(), said.encode()));
         world.give(Input::Frame(LinkId(n.into()), frame));

@@ -1,4 +1,4 @@
-//! When the owner of the cluster frees the name of a guest, and when it stays the guest's.
+//! When the cluster's owner can release a guest's name, and when the guest keeps it.
 
 use super::mine::with_disk_of;
 use super::owner::{ask, once, pass};
@@ -10,7 +10,7 @@ use crate::io::Input;
 use crate::types::id::LinkId;
 
 #[test]
-fn the_owner_frees_the_name_of_an_old_guest_who_is_gone() {
+fn owner_releases_name_of_offline_old_guest() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     let free = FreeName { account: welcome.account };
@@ -30,7 +30,7 @@ fn the_owner_frees_the_name_of_an_old_guest_who_is_gone() {
 }
 
 #[test]
-fn a_name_that_its_guest_has_claimed_anew_is_not_freed_when_that_is_asked_for_again() {
+fn retry_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (mut bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     assert_eq!(ask(&mut world, ann, &Own { secret: pass(0) }), "done");
@@ -44,7 +44,7 @@ fn a_name_that_its_guest_has_claimed_anew_is_not_freed_when_that_is_asked_for_ag
 }
 
 #[test]
-fn a_name_that_was_claimed_anew_is_not_freed_by_a_repetition_after_a_restart() {
+fn retry_after_restart_does_not_release_reclaimed_name() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, owner), (bob, guest)) = (world.guest("ann"), world.guest("bob"));
     assert_eq!(ask(&mut world, ann, &Own { secret: pass(0) }), "done");
@@ -52,7 +52,7 @@ fn a_name_that_was_claimed_anew_is_not_freed_by_a_repetition_after_a_restart() {
     world.pass_ms(60_000);
     let free = FreeName { account: guest.account };
     assert_eq!(once(&mut world, ann, 99, &free), "done");
-    // He comes back for a moment.
+    // The guest returns briefly.
     let bob = world.again(&guest, Vec::new());
     world.give(Input::SessionDown(bob));
     let mut world = with_disk_of(2, &world);
@@ -63,7 +63,7 @@ fn a_name_that_was_claimed_anew_is_not_freed_by_a_repetition_after_a_restart() {
 }
 
 #[test]
-fn no_name_is_freed_by_a_server_that_hears_too_few_others_to_say_who_is_here() {
+fn name_is_not_released_without_quorum() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));

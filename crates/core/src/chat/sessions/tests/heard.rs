@@ -1,4 +1,4 @@
-//! What an account hears more of than others, or less: by its settings.
+//! How ignored users and highlight words affect unread counts.
 
 use super::deliver::told_by_s2;
 use super::mine::{follow, later, lobby, with_disk_of};
@@ -7,12 +7,12 @@ use crate::chat::features::settings::{Set, Setting, Switch};
 use crate::types::id::{AccountId, SessionId};
 use crate::wire::session::Target;
 
-/// Makes a setting, or takes it back.
+/// Enables or disables a setting.
 fn set(world: &mut World, id: SessionId, what: Setting, to: Switch) {
     world.asks(id, |n| asked(n, &Set { what, to }));
 }
 
-/// What a device is told at the next tick, and of how many rooms that this is no news.
+/// The updates that a device receives at the next tick, with recounted rooms shown as "no news".
 fn recounted(world: &mut World, id: SessionId) -> Vec<String> {
     let word = |told: String| if told.starts_with("later ") { "no news".into() } else { told };
     let mut told: Vec<String> = later(world, id).into_iter().map(word).collect();
@@ -21,7 +21,7 @@ fn recounted(world: &mut World, id: SessionId) -> Vec<String> {
 }
 
 #[test]
-fn what_somebody_says_is_not_new_while_he_is_ignored_on_any_device() {
+fn ignored_users_messages_are_not_unread_on_any_device() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
@@ -41,7 +41,7 @@ fn what_somebody_says_is_not_new_while_he_is_ignored_on_any_device() {
 }
 
 #[test]
-fn a_line_stays_new_however_much_somebody_ignored_says_after_it() {
+fn message_stays_unread_behind_many_ignored_ones() {
     let (mut world, ann, (bob, _)) = lobby();
     set(&mut world, bob, Setting::Ignored(AccountId::new(5)), Switch::On);
     follow(&mut world, bob);
@@ -52,7 +52,7 @@ fn a_line_stays_new_however_much_somebody_ignored_says_after_it() {
 }
 
 #[test]
-fn whoever_comes_again_ignores_whom_he_ignored() {
+fn ignore_list_applies_after_reattach() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let ignored = Setting::Ignored(world.replica.rooms().account("ann").unwrap());
     set(&mut world, bob, ignored, Switch::On);
@@ -62,7 +62,7 @@ fn whoever_comes_again_ignores_whom_he_ignored() {
 }
 
 #[test]
-fn a_word_calls_on_all_devices_also_in_lines_from_before_somebody_wanted_that() {
+fn new_highlight_word_applies_to_earlier_messages_on_all_devices() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
@@ -78,7 +78,7 @@ fn a_word_calls_on_all_devices_also_in_lines_from_before_somebody_wanted_that() 
 }
 
 #[test]
-fn a_server_that_starts_knows_which_words_call_whom() {
+fn highlight_words_are_loaded_at_startup() {
     let (mut world, ann, (bob, welcome)) = lobby();
     set(&mut world, bob, Setting::Word("tea".into()), Switch::On);
     world.say(ann, room("lobby"), 1, "Tea?");
@@ -88,7 +88,7 @@ fn a_server_that_starts_knows_which_words_call_whom() {
 }
 
 #[test]
-fn a_word_is_no_news_of_a_room_in_which_nothing_is_new() {
+fn new_highlight_word_does_not_update_fully_read_room() {
     let (mut world, ann, _) = lobby();
     follow(&mut world, ann);
     world.say(ann, room("lobby"), 1, "Tea?");
@@ -98,7 +98,7 @@ fn a_word_is_no_news_of_a_room_in_which_nothing_is_new() {
 }
 
 #[test]
-fn a_word_calls_at_the_next_tick_though_somebody_else_follows_before_it() {
+fn highlight_applies_at_next_tick_despite_new_follower() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     world.say(ann, room("lobby"), 1, "Tea?");

@@ -1,4 +1,5 @@
-//! What a line of a room by invitation names, and what is seen of one that waits for that.
+//! The access changes that a private room's message names, and what is visible while it waits for
+//! them.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use crate::types::id::{AccountId, EventId, LinkId, SessionId};
 use crate::wire::frame::{Events, Frame, Haves};
 use crate::wire::session::Mode;
 
-/// Says something in the room of tea; what that line names.
+/// Sends a message to the room `tea`, and returns the access changes that it names.
 fn named(world: &mut World, id: SessionId, mid: u128) -> Vec<EventId> {
     world.say(id, room("tea"), mid, "hello");
     let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
@@ -20,7 +21,7 @@ fn named(world: &mut World, id: SessionId, mid: u128) -> Vec<EventId> {
 }
 
 #[test]
-fn a_line_names_the_newest_change_of_who_may_read_and_those_that_some_server_may_lack() {
+fn message_names_newest_and_unreplicated_access_changes() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let (older, newer) = (two.bans(AccountId::new(9)), three.bans(of_bob.account));
@@ -35,7 +36,7 @@ fn a_line_names_the_newest_change_of_who_may_read_and_those_that_some_server_may
 }
 
 #[test]
-fn a_line_names_who_was_suspended_while_some_server_may_lack_that() {
+fn message_names_suspension_while_a_server_may_lack_it() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let (ban, suspension) = (two.bans(AccountId::new(9)), three.suspends(of_bob.account));
@@ -51,7 +52,7 @@ fn a_line_names_who_was_suspended_while_some_server_may_lack_that() {
 }
 
 #[test]
-fn a_line_of_an_open_room_names_nothing() {
+fn public_room_message_names_nothing() {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (ann, _) = world.guest("ann");
@@ -61,7 +62,7 @@ fn a_line_of_an_open_room_names_nothing() {
     assert_eq!(named(&mut world, ann, 1), []);
 }
 
-/// What these frames bring, in one.
+/// Merges these frames into one.
 fn together(frames: impl Iterator<Item = Frame>) -> Frame {
     let events = frames.map(|frame| match frame {
         Frame::Events(events) => events,
@@ -75,7 +76,7 @@ fn together(frames: impl Iterator<Item = Frame>) -> Frame {
 }
 
 #[test]
-fn whoever_has_a_room_open_is_told_of_a_gap_where_more_lines_had_to_wait_than_are_held() {
+fn withheld_overflow_is_reported_as_gap() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     Arc::make_mut(&mut world.replica.node.config).limits.session_queue_bytes = usize::MAX;
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
@@ -89,13 +90,13 @@ fn whoever_has_a_room_open_is_told_of_a_gap_where_more_lines_had_to_wait_than_ar
 }
 
 #[test]
-fn a_line_that_waits_is_new_to_nobody_before_it_is_shown() {
+fn withheld_message_is_not_counted_as_unread() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     follow(&mut world, ann);
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
     world.give(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
-    // If the room is read again, that is told a tick later.
+    // If the room is reloaded, the update comes a tick later.
     let told = |world: &mut World| [later(world, ann), later(world, ann)].concat().join(" ");
     let before = told(&mut world);
     assert!(!before.contains("he is gone"), "{before}");
@@ -105,7 +106,7 @@ fn a_line_that_waits_is_new_to_nobody_before_it_is_shown() {
 }
 
 #[test]
-fn a_line_is_read_from_the_disk_once_all_that_it_names_is_here() {
+fn message_is_readable_once_its_dependencies_arrive() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);

@@ -1,4 +1,4 @@
-//! Links into rooms, who is let in, and groups: whom they bring in, how often, and how many there can be.
+//! Room invitations, admission and groups: whom they admit, how often, and their limits.
 
 use super::newcomers::{at_closed_door, newcomer};
 use super::owner::{DAY_MS, ask, once, owned};
@@ -23,12 +23,12 @@ use crate::types::secret::Secret;
 use crate::types::time::Key;
 use crate::wire::session::{CloseMode, Item, Mode, Request};
 
-/// Where it stands that somebody was let into a room.
+/// The feature number of admissions to a room.
 const INVITED: u16 = 6;
-/// Where invitations stand.
+/// The feature number of invitations.
 const INVITATION: u16 = 11;
 
-/// An invitation by somebody.
+/// Creates an invitation and returns its secret.
 pub(super) fn invite(
     world: &mut World,
     id: SessionId,
@@ -65,7 +65,7 @@ fn leaves(world: &mut World, id: SessionId) {
 }
 
 #[test]
-fn an_invitation_into_a_room_opens_it_for_so_many_people() {
+fn room_invitation_admits_limited_number_of_users() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(ann, "tea", Mode::Join);
     let secret = invite(&mut world, ann, Some(RoomId::public("tea")), 1);
@@ -81,7 +81,7 @@ fn an_invitation_into_a_room_opens_it_for_so_many_people() {
 }
 
 #[test]
-fn however_many_invitations_are_over_others_can_be_made() {
+fn expired_invitations_do_not_count_toward_active_limit() {
     let (mut world, (ann, by), _) = owned();
     let mut invite_after = |good_ms, numbers: std::ops::Range<u128>| {
         let kept = (None::<RoomId>, WALL_MS + good_ms, 1_u32, 0_u8);
@@ -103,7 +103,7 @@ fn however_many_invitations_are_over_others_can_be_made() {
 }
 
 #[test]
-fn whom_the_owner_lets_invite_people_and_an_op_invites_to_his_room() {
+fn inviters_invite_to_cluster_and_moderators_to_their_rooms() {
     let (mut world, (ann, _), (bob, second)) = owned();
     let invites = Invite { room: None, until_ms: WALL_MS + DAY_MS, people: 1 };
     let told = ask(&mut world, bob, &invites);
@@ -118,7 +118,7 @@ fn whom_the_owner_lets_invite_people_and_an_op_invites_to_his_room() {
 }
 
 #[test]
-fn a_link_lets_nobody_in_once_its_maker_may_not_invite_there() {
+fn link_stops_working_when_creator_loses_permission() {
     let (mut world, (ann, _), (bob, second)) = owned();
     world.open(ann, "tea", Mode::Join);
     let role = |world: &mut World, rank| {
@@ -142,7 +142,7 @@ fn a_link_lets_nobody_in_once_its_maker_may_not_invite_there() {
 }
 
 #[test]
-fn an_invitation_lets_somebody_into_its_room_once() {
+fn invitation_admits_each_user_once() {
     let (mut world, (ann, _), (bob, second)) = owned();
     world.open(ann, "tea", Mode::Join);
     let tea = RoomId::public("tea");
@@ -159,7 +159,7 @@ fn an_invitation_lets_somebody_into_its_room_once() {
 }
 
 #[test]
-fn whoever_comes_into_a_room_by_a_link_is_not_told_that_he_lets_himself_in() {
+fn joining_by_link_sends_no_admission_notice() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(ann, "tea", Mode::Join);
     let accept = UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 1) };
@@ -170,7 +170,7 @@ fn whoever_comes_into_a_room_by_a_link_is_not_told_that_he_lets_himself_in() {
 }
 
 #[test]
-fn a_link_tells_nobody_who_was_put_out_what_its_room_is_called_by_now() {
+fn link_does_not_reveal_new_room_name_to_kicked_user() {
     let (mut world, (ann, _), (bob, second)) = owned();
     world.open(ann, "tea", Mode::Join);
     let room = RoomId::public("tea");
@@ -191,7 +191,7 @@ fn a_link_tells_nobody_who_was_put_out_what_its_room_is_called_by_now() {
 }
 
 #[test]
-fn whoever_was_put_out_comes_back_by_a_newer_link_and_by_no_older_one() {
+fn kicked_user_returns_only_by_newer_link() {
     let (mut world, (ann, _), (bob, _)) = owned();
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let room = RoomId::public("tea");
@@ -207,7 +207,7 @@ fn whoever_was_put_out_comes_back_by_a_newer_link_and_by_no_older_one() {
 }
 
 #[test]
-fn whoever_is_banned_does_not_come_back_with_a_new_account_by_the_link_he_has() {
+fn banned_user_cannot_reuse_link_with_new_account() {
     let (mut world, (ann, _), _) = owned();
     world.open(ann, "tea", Mode::Join);
     let room = RoomId::public("tea");
@@ -231,7 +231,7 @@ fn whoever_is_banned_does_not_come_back_with_a_new_account_by_the_link_he_has() 
 }
 
 #[test]
-fn an_invitation_that_is_used_again_after_a_server_died_opens_its_room() {
+fn retried_invitation_use_opens_room() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(ann, "tea", Mode::Join);
     let accept = UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 1) };
@@ -240,7 +240,7 @@ fn an_invitation_that_is_used_again_after_a_server_died_opens_its_room() {
 }
 
 #[test]
-fn an_invitation_is_told_as_a_link_for_each_way_to_the_cluster() {
+fn invitation_has_link_for_each_cluster_address() {
     let (mut world, (ann, _), _) = owned();
     let places = ["chatty://tea.example/#key", "https://tea.example/"];
     world.give(Input::Places(places.map(String::from).into()));
@@ -249,7 +249,7 @@ fn an_invitation_is_told_as_a_link_for_each_way_to_the_cluster() {
 }
 
 #[test]
-fn an_invitation_for_one_lets_one_in_though_two_use_it_at_the_same_moment() {
+fn single_use_invitation_admits_one_of_two_concurrent_users() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(ann, "tea", Mode::Join);
     let accept = UseInvitation { secret: invite(&mut world, ann, Some(RoomId::public("tea")), 1) };
@@ -261,7 +261,7 @@ fn an_invitation_for_one_lets_one_in_though_two_use_it_at_the_same_moment() {
 }
 
 #[test]
-fn whoever_came_by_a_link_into_a_closed_room_is_let_into_it_once() {
+fn newcomer_is_admitted_to_private_room_once() {
     let (mut world, (ann, _), _) = owned();
     world.open(ann, "den", Mode::Join);
     assert_eq!(ask(&mut world, ann, &closes()), "done");
@@ -273,7 +273,7 @@ fn whoever_came_by_a_link_into_a_closed_room_is_let_into_it_once() {
 }
 
 #[test]
-fn a_link_brings_nobody_back_who_was_in_its_room_without_it_and_left() {
+fn link_does_not_readmit_user_who_joined_without_it_and_left() {
     let (mut world, (ann, _), _) = owned();
     world.open(ann, "den", Mode::Join);
     let link = UseInvitation { secret: invite(&mut world, ann, Some(den()), 5) };
@@ -284,7 +284,7 @@ fn a_link_brings_nobody_back_who_was_in_its_room_without_it_and_left() {
     assert_eq!(ask(&mut world, eve, &link), "Unknown: there is no such room");
 }
 
-/// A feature keeps so many things about a room, which somebody wrote.
+/// Fills a room with this many registers of a feature.
 fn fill(world: &mut World, (feature, room): (u16, RoomId), by: AccountId, what: &[u8], many: u128) {
     for about in 0..many {
         let (key, merge, value) = (Key::MIN, Merge::Last, what.to_vec());
@@ -294,7 +294,7 @@ fn fill(world: &mut World, (feature, room): (u16, RoomId), by: AccountId, what: 
     }
 }
 
-/// An invitation to the cluster for one, which was good until then.
+/// A single-use cluster invitation that expires at this time.
 fn good_until(ms: u64) -> Vec<u8> {
     postcard::to_allocvec(&(None::<RoomId>, ms, 1_u32, 0_u8)).unwrap()
 }
@@ -304,7 +304,7 @@ fn invites(room: Option<RoomId>) -> Invite {
 }
 
 #[test]
-fn whoever_made_as_many_invitations_as_are_kept_has_somebody_else_make_the_next() {
+fn stored_invitations_per_account_are_bounded() {
     let (mut world, (ann, by), _) = owned();
     let ends_now = good_until(world.now.wall_ms);
     fill(&mut world, (INVITATION, RoomId::cluster()), by, &ends_now, 9999);
@@ -317,7 +317,7 @@ fn whoever_made_as_many_invitations_as_are_kept_has_somebody_else_make_the_next(
 }
 
 #[test]
-fn however_many_invitations_ops_made_the_owner_invites_people() {
+fn owner_can_invite_beyond_room_invitation_limit() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(bob, "den", Mode::Join);
     let (all, by) = ((INVITATION, RoomId::cluster()), AccountId::new(9));
@@ -328,7 +328,7 @@ fn however_many_invitations_ops_made_the_owner_invites_people() {
 }
 
 #[test]
-fn no_more_people_are_let_into_a_room_than_are_kept() {
+fn admissions_per_room_are_bounded() {
     let (mut world, (ann, by), (_, bob)) = owned();
     world.open(ann, "den", Mode::Join);
     fill(&mut world, (let_in::KEPT, den()), by, &[], 100_000);
@@ -337,7 +337,7 @@ fn no_more_people_are_let_into_a_room_than_are_kept() {
 }
 
 #[test]
-fn a_group_begins_with_thirty_others_at_most() {
+fn group_starts_with_at_most_thirty_others() {
     let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     let others: Vec<Whom> = (0..31).map(|_| Whom::Account(world.guest("p").1.account)).collect();
@@ -349,10 +349,10 @@ fn a_group_begins_with_thirty_others_at_most() {
 }
 
 #[test]
-fn only_a_group_of_exactly_these_people_is_the_one_that_is_meant() {
+fn existing_group_is_reused_only_with_same_members() {
     let mut world = with_disk(Limits::default(), 1);
     let [ann, bob, _] = ["ann", "bob", "eve"].map(|nick| world.guest(nick).0);
-    // An open room of ann and bob.
+    // A public room with ann and bob.
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let mut group = |name: &str, nick: &str| {
         let people = vec![Whom::Nick(nick.into())];

@@ -1,4 +1,4 @@
-//! Every way to learn something about a room by invitation, tried by somebody outside: each request there is.
+//! Checks that no request reveals anything about a private room to an outsider.
 
 use std::collections::BTreeSet;
 
@@ -44,21 +44,21 @@ use crate::wire::session::{
     Attach, CloseMode, Level, Mode, Opened, Plain, Request, Send, Target, Welcome,
 };
 
-/// As its founder wrote it: whoever is told that has learnt something. Eve writes small letters.
+/// The founder's spelling. Eve types lowercase, so seeing this spelling is a leak.
 const DEN: &str = "Secret-Den";
 
 fn named(request: u64) -> (RequestId, Mid) {
     (RequestId(request), Mid::at(WALL_MS, u128::from(request)))
 }
 
-/// As programs of the first release ask for it, and as later ones do.
+/// A request in both its first-release and its current form.
 fn both<A: Released>(n: u64, ask: A) -> [Request; 2] {
     let (request, mid) = named(n);
     let named = ask.named(request, mid);
     [ask.into(), named]
 }
 
-/// All that somebody can ask about a room whose name he guesses. A new request has to be in here.
+/// Every request that can be made about a guessed room name. A new request must be added here.
 fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
     let (request, room) = (RequestId(n), RoomId::public(name));
     let (plain, name, ann) = (Plain { request }, || name.to_string(), || "ann".to_string());
@@ -134,7 +134,7 @@ fn tries(n: u64, name: &str, eve: &Welcome) -> Vec<Request> {
     tries
 }
 
-/// A server with a room by invitation, in which ann speaks of eve, who was never there.
+/// A server with a private room in which ann mentions eve, who was never a member.
 fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, of_ann), eve) = (world.guest("ann"), world.guest("eve"));
@@ -156,8 +156,8 @@ fn den(listing: Option<Listing>) -> (World, SessionId, (SessionId, Welcome)) {
     (world, ann, eve)
 }
 
-/// What eve is told when she makes the `nth` try on a room of that name, and when ann speaks after it; in words, and
-/// as it travels.
+/// What eve receives for the `nth` request about a room of this name and for ann's next message, as
+/// text and as bytes.
 fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     let (mut world, ann, (eve, welcome)) = den(None);
     let request = world.request();
@@ -175,7 +175,7 @@ fn told(nth: usize, name: &str) -> (Vec<String>, Vec<u8>) {
     (items.iter().map(show).collect(), bytes)
 }
 
-/// Whether a request makes a room where there is none: then it has to be refused where there is one.
+/// Whether a request creates a missing room, and so must be refused if the room exists.
 fn makes_room(ask: &Request) -> bool {
     match ask {
         Request::Open(_) | Request::Send(_) => true,
@@ -192,7 +192,7 @@ pub(super) fn all_tries() -> Vec<Request> {
 }
 
 #[test]
-fn each_request_there_is_is_tried_from_outside() {
+fn every_request_kind_is_covered() {
     let all = all_tries();
     let kinds: BTreeSet<u8> = all.iter().map(Request::kind).collect();
     let known: BTreeSet<u8> = Request::KINDS.iter().map(|(kind, _)| *kind).collect();
@@ -207,7 +207,7 @@ fn each_request_there_is_is_tried_from_outside() {
 }
 
 #[test]
-fn no_request_tells_somebody_outside_anything_of_a_room_by_invitation() {
+fn no_request_leaks_private_room_to_outsider() {
     for (nth, ask) in all_tries().iter().enumerate() {
         let (words, bytes) = told(nth, "secret-den");
         let is_told = bytes.windows(6).any(|part| part == b"Secret");
@@ -216,7 +216,7 @@ fn no_request_tells_somebody_outside_anything_of_a_room_by_invitation() {
 }
 
 #[test]
-fn a_hidden_room_is_answered_for_as_one_that_is_not_there() {
+fn hidden_room_is_indistinguishable_from_nonexistent() {
     for (nth, ask) in all_tries().iter().enumerate().filter(|(_, ask)| !makes_room(ask)) {
         let [hidden, none] = ["secret-den", "nothing-den"].map(|name| {
             let (words, _) = told(nth, name);
@@ -227,7 +227,7 @@ fn a_hidden_room_is_answered_for_as_one_that_is_not_there() {
 }
 
 #[test]
-fn of_a_room_by_invitation_that_is_listed_the_list_shows_the_name_alone() {
+fn listed_private_room_shows_only_its_name() {
     let (mut world, ann, (eve, _)) = den(Some(Listing::Listed));
     let rooms = |n| Request::from(ListRooms { request: RequestId(n) });
     let seen = [eve, ann].map(|id| world.asks(id, rooms).pop().unwrap());
@@ -236,7 +236,7 @@ fn of_a_room_by_invitation_that_is_listed_the_list_shows_the_name_alone() {
 }
 
 #[test]
-fn closed_rooms_and_direct_messages_are_one_sum_in_a_status() {
+fn status_combines_private_rooms_and_direct_messages() {
     let (mut world, ann, (_, eve)) = den(None);
     world.say(ann, room("lobby"), 2, "hello");
     world.say(ann, account(eve.account), 3, "psst");
@@ -247,7 +247,7 @@ fn closed_rooms_and_direct_messages_are_one_sum_in_a_status() {
 }
 
 #[test]
-fn whoever_may_not_go_to_a_room_does_not_hear_how_long_it_keeps_lines_either() {
+fn outsider_does_not_learn_retention_cutoff() {
     let (mut world, _, (eve, _)) = den(None);
     let floor = crate::store::register::Register::Floor { ms: WALL_MS + 1000, key: Key::MIN };
     let name = crate::store::register::RegisterKey::Floor(RoomId::public(DEN));

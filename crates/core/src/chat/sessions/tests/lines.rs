@@ -1,4 +1,4 @@
-//! What a session is told, as lines to compare.
+//! Renders what a session receives as lines of text for comparison.
 
 use std::sync::Arc;
 
@@ -8,12 +8,12 @@ use crate::types::id::{AccountId, RoomId, SessionId};
 use crate::wire::session::{ClosedWhy, Item, Level, Line, Refused, Request};
 
 impl World {
-    /// What a session was told since, in words.
+    /// What a session has received since the last call, as text.
     pub(super) fn heard(&mut self, id: SessionId) -> Vec<String> {
         self.take(id).iter().map(show).collect()
     }
 
-    /// Asks, and tells what everybody else was told in answer: only the asker's.
+    /// Sends a request, and returns what the requester receives.
     pub(super) fn asks(&mut self, id: SessionId, ask: impl FnOnce(u64) -> Request) -> Vec<String> {
         let request = self.request();
         self.ask(id, ask(request.0));
@@ -132,5 +132,5 @@ pub(super) fn show(item: &Arc<Item>) -> String {
     }
 }
 
-/// An account that nobody has.
+/// An account that does not exist.
 pub(super) const NOBODY: AccountId = AccountId::new(77);

@@ -1,4 +1,4 @@
-//! Long answers: what they cost, what they tell of the cluster, how they are cut.
+//! Long responses: their cost, their content and their chunking.
 
 use super::world::*;
 use crate::chat::features::people::Watch;
@@ -11,7 +11,7 @@ use crate::types::id::{AccountId, LinkId, Mid, Origin, RequestId, RoomId, Sessio
 use crate::types::time::{Hlc, Key};
 use crate::wire::session::{Code, Item, LinkState, Mode, Plain, Request};
 
-/// How often in a moment something may be asked before the server calls it too much.
+/// How many requests are accepted at once before the server responds as busy.
 fn taken(world: &mut World, id: SessionId, ask: fn(RequestId) -> Request) -> usize {
     for times in 0.. {
         let request = world.request();
@@ -24,8 +24,8 @@ fn taken(world: &mut World, id: SessionId, ask: fn(RequestId) -> Request) -> usi
 }
 
 #[test]
-fn a_list_costs_as_many_entries_as_are_gone_through_for_it() {
-    // Ten entries a second, and one of grace.
+fn list_costs_the_entries_scanned() {
+    // Ten entries a second, plus one of slack.
     let limits = Limits { list_rate: 10, ..Limits::default() };
     let lobby = |mode| {
         let mut world = world(limits.clone());
@@ -35,7 +35,7 @@ fn a_list_costs_as_many_entries_as_are_gone_through_for_it() {
     };
     let rooms = |request| Request::from(ListRooms { request });
     let who = |request| Request::from(Who { request, room: "lobby".into() });
-    // A session in a room is seen in two places: attached, and there.
+    // A session in a room has two presence entries: attached, and in the room.
     let (mut world, ann) = lobby(Mode::Watch);
     assert_eq!(taken(&mut world, ann, rooms), 5, "two places and no room");
     let (mut world, ann) = lobby(Mode::Watch);
@@ -47,7 +47,7 @@ fn a_list_costs_as_many_entries_as_are_gone_through_for_it() {
 }
 
 #[test]
-fn whoever_watches_a_room_pays_for_its_people_as_for_a_list_of_them() {
+fn member_subscription_costs_as_much_as_a_list() {
     let mut world = world(Limits { list_rate: 10, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -59,7 +59,7 @@ fn whoever_watches_a_room_pays_for_its_people_as_for_a_list_of_them() {
 }
 
 #[test]
-fn a_status_tells_of_every_other_server_and_of_who_is_here() {
+fn status_reports_peers_and_session_count() {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     world.link(3);
     world.give(Input::Frame(
@@ -82,7 +82,7 @@ fn a_status_tells_of_every_other_server_and_of_who_is_here() {
 }
 
 #[test]
-fn a_status_of_many_rooms_comes_in_pieces_and_says_that_more_follow() {
+fn status_with_many_rooms_is_chunked() {
     let rooms = (1..=3000).map(RoomId::new);
     let key = Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 };
     let founder = AccountId::new(1);
@@ -112,7 +112,7 @@ fn a_status_of_many_rooms_comes_in_pieces_and_says_that_more_follow() {
 }
 
 #[test]
-fn a_name_is_told_with_its_account_and_an_account_with_its_name() {
+fn who_resolves_nick_and_account_both_ways() {
     let mut world = world(Limits::default());
     let ((ann, _), (_, bob)) = (world.guest("ann"), world.guest("bob"));
     for room in ["@BOB".to_string(), format!("@{}", bob.account)] {

@@ -1,4 +1,4 @@
-//! How many rooms there can be, and who makes them.
+//! Room creation and its limits.
 
 use super::rooms::open;
 use super::world::*;
@@ -7,7 +7,7 @@ use crate::config::Limits;
 use crate::wire::session::Mode;
 
 #[test]
-fn rooms_are_bounded_in_all_and_for_each_founder() {
+fn rooms_are_bounded_in_total_and_per_founder() {
     let limits = Limits { rooms: 3, rooms_founded: 2, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
@@ -28,7 +28,7 @@ fn rooms_are_bounded_in_all_and_for_each_founder() {
 }
 
 #[test]
-fn rooms_that_are_being_made_count_as_made() {
+fn uncommitted_rooms_count_toward_limit() {
     let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     world.fsync = Fsync::WhenToldTo;
@@ -44,7 +44,7 @@ fn rooms_that_are_being_made_count_as_made() {
 }
 
 #[test]
-fn of_two_who_make_a_room_at_the_same_moment_one_is_told_that_the_name_is_taken() {
+fn second_of_concurrent_creations_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
     let people = ["ann", "bob"].map(|nick| world.guest(nick).0);
     world.fsync = Fsync::WhenToldTo;

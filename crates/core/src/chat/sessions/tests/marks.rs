@@ -1,4 +1,4 @@
-//! Direct messages are shown to programs once, and wait for a person all the same.
+//! Unattended clients receive a direct message once, and it still stays unread for the user.
 
 use super::lines::lines;
 use super::world::*;
@@ -8,7 +8,7 @@ use crate::io::Input;
 use crate::types::id::SessionId;
 use crate::wire::session::{Attach, Item, Line, Plain, Request, Welcome};
 
-/// Who reads what a session is shown.
+/// Who reads a session's messages.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Reader {
     Person,
@@ -16,7 +16,7 @@ enum Reader {
 }
 use Reader::{Person, Program};
 
-/// Ann, and bob, who is away.
+/// Ann, and bob, who is offline.
 fn away() -> (World, SessionId, Welcome) {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
@@ -29,7 +29,7 @@ fn write(world: &mut World, ann: SessionId, nth: u128, text: &str) {
     world.take(ann);
 }
 
-/// Bob comes, marks all that he is shown, and goes; what that was.
+/// Bob attaches, marks everything that he receives, and disconnects. Returns those messages.
 fn reads(world: &mut World, bob: &Welcome, reader: Reader) -> String {
     let id = world.session();
     if reader == Program {
@@ -51,7 +51,7 @@ fn reads(world: &mut World, bob: &Welcome, reader: Reader) -> String {
 }
 
 #[test]
-fn what_programs_were_shown_waits_for_a_person_and_for_no_other_program() {
+fn message_shown_to_bot_stays_pending_only_for_user() {
     let (mut world, ann, bob) = away();
     write(&mut world, ann, 1, "one");
     assert_eq!(reads(&mut world, &bob, Program), "ann to bob: one");
@@ -65,7 +65,7 @@ fn what_programs_were_shown_waits_for_a_person_and_for_no_other_program() {
 }
 
 #[test]
-fn what_a_person_has_read_waits_for_nobody() {
+fn message_read_by_user_is_pending_for_nobody() {
     let (mut world, ann, bob) = away();
     write(&mut world, ann, 1, "one");
     assert_eq!(reads(&mut world, &bob, Person), "ann to bob: one");
@@ -76,7 +76,7 @@ fn what_a_person_has_read_waits_for_nobody() {
 }
 
 #[test]
-fn that_no_person_reads_along_is_said_before_the_attach() {
+fn unattended_must_precede_attach() {
     let (mut world, ann, _) = away();
     let said =
         world.asks(ann, |n| Request::Unattended(Plain { request: crate::types::id::RequestId(n) }));

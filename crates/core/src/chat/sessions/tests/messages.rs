@@ -1,4 +1,4 @@
-//! Messages: accepted once, answered when they are safe.
+//! Messages are accepted exactly once, and acknowledged when they are safe.
 
 use super::world::*;
 use crate::chat::features::{History, Open};
@@ -31,7 +31,7 @@ fn linked() -> (World, SessionId) {
 }
 
 #[test]
-fn a_message_is_answered_when_it_is_as_safe_as_was_asked() {
+fn message_is_acknowledged_at_requested_level() {
     let (mut world, ann) = linked();
     assert_eq!(send(&mut world, ann, 1, "one", Level::Stored), ["ann: one", "#2 stored on 1"]);
     assert_eq!(send(&mut world, ann, 2, "two", Level::Replicated), ["ann: two"]);
@@ -44,7 +44,7 @@ fn a_message_is_answered_when_it_is_as_safe_as_was_asked() {
 }
 
 #[test]
-fn a_message_that_reaches_no_majority_in_time_is_called_stored_and_replicated_later() {
+fn replication_timeout_acks_stored_then_replicated() {
     let (mut world, ann) = linked();
     assert_eq!(send(&mut world, ann, 1, "one", Level::Replicated), ["ann: one"]);
     world.pass_ms(1999);
@@ -56,7 +56,7 @@ fn a_message_that_reaches_no_majority_in_time_is_called_stored_and_replicated_la
 }
 
 #[test]
-fn a_message_is_answered_as_stored_only_when_it_is() {
+fn stored_ack_waits_for_disk() {
     let (mut world, ann) = linked();
     world.fsync = Fsync::WhenToldTo;
     assert_eq!(send(&mut world, ann, 1, "one", Level::Stored), NOTHING);
@@ -71,7 +71,7 @@ fn a_message_is_answered_as_stored_only_when_it_is() {
 }
 
 #[test]
-fn a_retry_is_answered_and_appends_nothing_and_another_text_is_refused() {
+fn retry_appends_nothing_and_different_text_is_refused() {
     let (mut world, ann) = linked();
     send(&mut world, ann, 1, "one", Level::Stored);
     let events = world.written.len();
@@ -86,7 +86,7 @@ fn a_retry_is_answered_and_appends_nothing_and_another_text_is_refused() {
 }
 
 #[test]
-fn a_message_that_memory_forgot_is_looked_up_on_the_disk() {
+fn evicted_message_id_is_looked_up_on_disk() {
     let limits = Limits { recent_mids: 2, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");
@@ -106,7 +106,7 @@ fn a_message_that_memory_forgot_is_looked_up_on_the_disk() {
 }
 
 #[test]
-fn texts_and_ids_are_held_against_their_rules() {
+fn texts_and_ids_are_validated() {
     let (mut world, ann) = linked();
     assert_eq!(send(&mut world, ann, 1, "", Level::Stored), ["#2 Invalid: the text is empty"]);
     let request = |world: &mut World, ms: u64, to: Target| {
@@ -124,7 +124,7 @@ fn texts_and_ids_are_held_against_their_rules() {
 }
 
 #[test]
-fn a_room_takes_so_many_messages_a_second_of_all() {
+fn room_rate_limit_is_shared_by_all_senders() {
     let limits = Limits { room_rate: 10, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
@@ -138,13 +138,13 @@ fn a_room_takes_so_many_messages_a_second_of_all() {
                 .count();
         }
     }
-    // The second refusal of a session is for the place of its first.
+    // A session's second refusal preserves the order behind its first.
     assert!(refused >= 2, "{refused}");
     assert_eq!(world.written.iter().filter(|event| event.kind == 2).count(), 11);
 }
 
 #[test]
-fn a_message_refused_as_busy_keeps_its_place_before_those_after_it() {
+fn busy_message_keeps_its_place_in_order() {
     let limits = Limits { room_rate: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");
@@ -164,7 +164,7 @@ fn a_message_refused_as_busy_keeps_its_place_before_those_after_it() {
 }
 
 #[test]
-fn a_message_that_was_given_up_does_not_hold_up_others_for_ever() {
+fn abandoned_message_does_not_block_others_forever() {
     let limits = Limits { room_rate: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");
@@ -177,7 +177,7 @@ fn a_message_that_was_given_up_does_not_hold_up_others_for_ever() {
 }
 
 #[test]
-fn a_page_has_the_newest_lines_below_a_place() {
+fn page_has_newest_entries_before_key() {
     let (mut world, ann) = linked();
     for mid in 1..=5 {
         send(&mut world, ann, mid, &format!("{mid}"), Level::Stored);
@@ -209,7 +209,7 @@ fn a_page_has_the_newest_lines_below_a_place() {
 }
 
 #[test]
-fn a_server_whose_disk_or_clock_is_off_takes_no_messages() {
+fn server_with_bad_disk_or_clock_refuses_messages() {
     let (mut world, ann) = linked();
     world.fsync = Fsync::WhenToldTo;
     send(&mut world, ann, 1, "one", Level::Stored);
@@ -241,7 +241,7 @@ fn a_server_whose_disk_or_clock_is_off_takes_no_messages() {
 }
 
 #[test]
-fn a_ping_tells_the_time_and_does_not_wait_for_the_disk() {
+fn ping_returns_time_without_waiting_for_disk() {
     let (mut world, ann) = linked();
     let ping = |n| Request::Ping(Plain { request: RequestId(n) });
     assert_eq!(
@@ -251,7 +251,7 @@ fn a_ping_tells_the_time_and_does_not_wait_for_the_disk() {
 }
 
 #[test]
-fn what_is_refused_as_busy_is_taken_in_its_order_whatever_was_refused_first() {
+fn busy_messages_are_accepted_in_order_whichever_was_refused_first() {
     let limits = Limits { room_rate: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");
@@ -267,14 +267,14 @@ fn what_is_refused_as_busy_is_taken_in_its_order_whatever_was_refused_first() {
     busy(&mut world, 6, "an earlier message of yours must be sent first");
     world.pass_ms(1500);
     world.take(ann);
-    // There is room for one: it is the first.
+    // There is capacity for one, which goes to the earliest.
     busy(&mut world, 6, "an earlier message of yours must be sent first");
     busy(&mut world, 5, "an earlier message of yours must be sent first");
     assert_eq!(send(&mut world, ann, 4, "x", Level::Stored), ["#8 replicated on 1"]);
 }
 
 #[test]
-fn a_message_that_was_said_too_fast_keeps_its_place() {
+fn rate_limited_message_keeps_its_place() {
     let limits = Limits { session_rate: 2, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");
@@ -298,7 +298,7 @@ fn a_message_that_was_said_too_fast_keeps_its_place() {
 }
 
 #[test]
-fn a_direct_message_is_the_same_when_its_text_is() {
+fn direct_message_retry_is_compared_by_text() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.guest("bob");
@@ -313,7 +313,7 @@ fn a_direct_message_is_the_same_when_its_text_is() {
 }
 
 #[test]
-fn a_message_that_another_server_took_is_known_when_its_log_is_here() {
+fn message_accepted_by_peer_is_deduplicated_once_replicated() {
     let (mut world, ann) = linked();
     let account = world.replica.chat.sessions.all[&ann].account;
     let said = crate::types::event::Msg { nick: "ann".into(), text: "one".into() };
@@ -326,7 +326,7 @@ fn a_message_that_another_server_took_is_known_when_its_log_is_here() {
 }
 
 #[test]
-fn a_message_below_what_its_room_keeps_has_expired() {
+fn message_before_retention_cutoff_is_expired() {
     let (mut world, ann) = linked();
     let floor =
         crate::store::register::Register::Floor { ms: WALL_MS, key: crate::types::time::Key::MIN };
@@ -342,7 +342,7 @@ fn a_message_below_what_its_room_keeps_has_expired() {
 }
 
 #[test]
-fn a_page_is_cut_to_what_fits_and_says_so() {
+fn page_is_truncated_to_size_limit_and_says_so() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     let line = |seq: u64| {
@@ -381,7 +381,7 @@ fn a_page_is_cut_to_what_fits_and_says_so() {
 }
 
 #[test]
-fn a_disk_that_cannot_be_read_is_told_to_who_asked() {
+fn disk_read_failure_is_reported_to_requester() {
     use crate::store::{Count, Rows};
     let limits = Limits { recent_mids: 2, ..Limits::default() };
     let mut world = world(limits);
@@ -417,7 +417,7 @@ fn a_disk_that_cannot_be_read_is_told_to_who_asked() {
 }
 
 #[test]
-fn the_server_that_takes_a_line_writes_down_how_it_is_meant() {
+fn accepting_server_records_manner() {
     let (mut world, ann) = linked();
     for (mid, text) in ["soup", "/me waves", "/notice all is stored"].into_iter().enumerate() {
         send(&mut world, ann, u128::try_from(mid).unwrap() + 1, text, Level::Stored);
@@ -428,7 +428,7 @@ fn the_server_that_takes_a_line_writes_down_how_it_is_meant() {
 }
 
 #[test]
-fn whoever_was_refused_as_busy_is_waited_for_three_seconds_longer_than_he_was_told_to_wait() {
+fn busy_message_is_awaited_three_seconds_beyond_retry_delay() {
     let mut world = with_disk(Limits { room_rate: 1, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     for mid in 1..=2 {
@@ -447,7 +447,7 @@ fn whoever_was_refused_as_busy_is_waited_for_three_seconds_longer_than_he_was_to
 }
 
 #[test]
-fn a_line_calls_those_who_are_in_its_room_and_not_who_wrote_it() {
+fn mentions_include_participants_but_not_sender() {
     let (mut world, ann) = linked();
     let [(bob, of_bob), _] = ["bob", "eve"].map(|nick| world.guest(nick));
     world.open(bob, "lobby", Mode::Watch);

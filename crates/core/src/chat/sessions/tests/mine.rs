@@ -1,4 +1,4 @@
-//! What sessions that follow are told of their conversations.
+//! The conversation updates that following sessions receive.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::wire::frame::{Frame, Words};
 use crate::wire::session::{CloseMode, Item, Mode, Request, Target, Welcome};
 
 const NOTHING: [&str; 0] = [];
-/// Changes are told by then.
+/// Changes are sent within this time.
 const TICK_MS: u64 = 250;
 
-/// A conversation in words: its name, what is new, what calls, and its last line.
+/// A conversation as text: its name, unread and mention counts, and last message.
 fn words(conversation: &Conversation) -> String {
     let Conversation { with, unread, mentions, newest, .. } = conversation;
     let name = match with {
@@ -35,7 +35,8 @@ fn words(conversation: &Conversation) -> String {
     format!("{name} {unread}/{mentions} {newest}")
 }
 
-/// What a session is told of them since, by name, and which come later.
+/// The conversation updates that a session has received since the last call, including those
+/// announced for later.
 fn told(world: &mut World, id: SessionId) -> Vec<String> {
     let mut told = Vec::new();
     for item in world.take(id) {
@@ -61,13 +62,13 @@ pub(super) fn follow(world: &mut World, id: SessionId) -> Vec<String> {
     told(world, id)
 }
 
-/// What a session is told when the next tick is over.
+/// The updates that a session has received after the next tick.
 pub(super) fn later(world: &mut World, id: SessionId) -> Vec<String> {
     world.pass_ms(TICK_MS);
     told(world, id)
 }
 
-/// Where the newest of the lines that this server took stands.
+/// The key of the newest message that this server accepted.
 pub(super) fn last(world: &World) -> Key {
     let is_line = |event: &&Arc<Event>| event.identity().is_some();
     let line = world.written.iter().rfind(is_line).unwrap();
@@ -80,13 +81,13 @@ pub(super) fn mark(world: &mut World, id: SessionId, key: Key) {
     world.take(id);
 }
 
-/// How often it was written what somebody has read.
+/// How many read markers were written.
 fn marks(world: &World) -> usize {
     let is_mark = |event: &&Arc<Event>| matches!(event.body(), Some(Body::Mark(_)));
     world.written.iter().filter(is_mark).count()
 }
 
-/// The first words that the other server was told.
+/// The first ephemeral events sent to the other server.
 fn words_sent(world: &World) -> Words {
     let words = world.sent.iter().find_map(|(_, frame)| match &**frame {
         Frame::Words(words) => Some(words.clone()),
@@ -95,7 +96,7 @@ fn words_sent(world: &World) -> Words {
     words.unwrap()
 }
 
-/// Ann, who founded the lobby, and bob, who joined it, at one of two servers.
+/// Ann founded the lobby and bob joined it, on one of two servers.
 pub(super) fn lobby() -> (World, SessionId, (SessionId, Welcome)) {
     lobby_with(Limits::default())
 }
@@ -110,7 +111,7 @@ fn lobby_with(limits: Limits) -> (World, SessionId, (SessionId, Welcome)) {
     (world, ann, (bob, welcome))
 }
 
-/// Another run, or another server, with the same on its disk.
+/// Another run, or another server, with a copy of the disk.
 pub(super) fn with_disk_of(me: u8, world: &World) -> World {
     let disk = world.disk.clone().unwrap();
     let mut other = world_as(me, Limits::default(), 2, &disk.load());
@@ -121,7 +122,7 @@ pub(super) fn with_disk_of(me: u8, world: &World) -> World {
 }
 
 #[test]
-fn after_a_restart_a_new_device_is_told_what_is_new_before_it_opens_a_room() {
+fn new_device_gets_unread_counts_after_restart_without_opening_rooms() {
     let (mut world, ann, (_, bob)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     world.say(ann, room("lobby"), 2, "@bob: tea?");
@@ -133,7 +134,7 @@ fn after_a_restart_a_new_device_is_told_what_is_new_before_it_opens_a_room() {
 }
 
 #[test]
-fn what_one_device_has_shown_is_read_on_the_others_at_the_next_tick() {
+fn reading_on_one_device_updates_others_at_next_tick() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     assert_eq!(follow(&mut world, two), ["lobby 0/0 ", "~done"]);
@@ -147,7 +148,7 @@ fn what_one_device_has_shown_is_read_on_the_others_at_the_next_tick() {
 }
 
 #[test]
-fn what_was_read_at_one_server_is_told_to_the_others_by_a_word() {
+fn read_marker_is_broadcast_to_other_servers() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     let mut other = with_disk_of(2, &world);
@@ -161,7 +162,7 @@ fn what_was_read_at_one_server_is_told_to_the_others_by_a_word() {
 }
 
 #[test]
-fn a_line_that_comes_late_is_new_though_what_was_read_stands_above_it() {
+fn late_message_is_unread_despite_later_read_marker() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     world.say(ann, room("lobby"), 1, "hello");
@@ -172,7 +173,7 @@ fn a_line_that_comes_late_is_new_though_what_was_read_stands_above_it() {
 }
 
 #[test]
-fn neither_own_lines_nor_those_from_before_the_join_are_new() {
+fn own_and_pre_join_messages_are_not_unread() {
     let (mut world, ann, (bob, _)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     let (eve, _) = world.guest("eve");
@@ -184,7 +185,7 @@ fn neither_own_lines_nor_those_from_before_the_join_are_new() {
 }
 
 #[test]
-fn whoever_is_put_out_is_told_that_the_room_is_gone_and_that_it_is_back() {
+fn kicked_user_sees_room_removed_and_restored() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     let (request, reason) = (world.request(), String::new());
@@ -198,7 +199,7 @@ fn whoever_is_put_out_is_told_that_the_room_is_gone_and_that_it_is_back() {
 }
 
 #[test]
-fn a_room_that_is_left_on_one_device_is_gone_on_the_other() {
+fn room_left_on_one_device_is_removed_on_other() {
     let (mut world, _, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     world.say(bob, room("lobby"), 1, "bye");
@@ -209,7 +210,7 @@ fn a_room_that_is_left_on_one_device_is_gone_on_the_other() {
 }
 
 #[test]
-fn who_was_called_stays_called_when_names_change_hands() {
+fn mention_survives_nickname_changes() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.say(ann, room("lobby"), 1, "bob: tea?");
     for (id, nick) in [(bob, "rob"), (ann, "bob")] {
@@ -222,7 +223,7 @@ fn who_was_called_stays_called_when_names_change_hands() {
 }
 
 #[test]
-fn a_first_direct_message_is_a_new_conversation_and_goes_by_the_name_of_the_other() {
+fn first_direct_message_adds_conversation_named_after_other_user() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     world.say(ann, Target::Nick("bob".into()), 1, "psst");
@@ -233,7 +234,7 @@ fn a_first_direct_message_is_a_new_conversation_and_goes_by_the_name_of_the_othe
 }
 
 #[test]
-fn what_was_read_stays_read_though_its_reader_has_gone_and_his_server_dies() {
+fn read_marker_survives_disconnect_and_server_crash() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     let mut other = with_disk_of(2, &world);
@@ -253,7 +254,7 @@ fn what_was_read_stays_read_though_its_reader_has_gone_and_his_server_dies() {
 }
 
 #[test]
-fn what_was_read_is_written_once_in_a_while_and_before_the_server_goes() {
+fn read_markers_are_written_periodically_and_at_shutdown() {
     let (mut world, ann, (bob, _)) = lobby();
     world.writes_marks_after(60_000);
     let read = |world: &mut World, n: u128| {
@@ -273,7 +274,7 @@ fn what_was_read_is_written_once_in_a_while_and_before_the_server_goes() {
 }
 
 #[test]
-fn a_server_that_comes_is_told_what_was_read_and_is_not_written() {
+fn new_link_receives_unwritten_read_markers() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     let key = last(&world);
@@ -287,7 +288,7 @@ fn a_server_that_comes_is_told_what_was_read_and_is_not_written() {
 }
 
 #[test]
-fn what_is_marked_again_after_its_server_died_is_told_and_written_by_the_next() {
+fn marker_resent_after_failover_is_broadcast_and_written() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let [before, key] = [1, 2].map(|n| {
         world.say(ann, room("lobby"), n, "hello");
@@ -295,7 +296,7 @@ fn what_is_marked_again_after_its_server_died_is_told_and_written_by_the_next() 
     });
     let mut other = with_disk_of(2, &world);
     let id = other.again(&welcome, Vec::new());
-    // He reads there, too.
+    // The user also reads there.
     mark(&mut other, id, before);
     other.sent.clear();
     mark(&mut world, bob, key);
@@ -308,7 +309,7 @@ fn what_is_marked_again_after_its_server_died_is_told_and_written_by_the_next() 
 }
 
 #[test]
-fn the_first_answer_waits_two_seconds_for_the_disk_and_the_rest_comes_later() {
+fn initial_response_waits_two_seconds_for_disk() {
     let (mut world, ann, (_, bob)) = lobby();
     world.say(ann, room("lobby"), 1, "hello");
     let mut world = with_disk_of(1, &world);
@@ -327,7 +328,7 @@ fn the_first_answer_waits_two_seconds_for_the_disk_and_the_rest_comes_later() {
 }
 
 #[test]
-fn whoever_takes_nothing_is_told_how_it_is_once_he_does() {
+fn backlogged_follower_gets_current_state_after_draining() {
     let (mut world, ann, (bob, _)) =
         lobby_with(Limits { session_queue_bytes: 2000, ..Limits::default() });
     follow(&mut world, bob);
@@ -343,7 +344,7 @@ fn whoever_takes_nothing_is_told_how_it_is_once_he_does() {
 }
 
 #[test]
-fn a_mark_covers_what_other_servers_took_before_it_though_nobody_followed_the_room() {
+fn marker_covers_earlier_remote_messages_in_uncached_room() {
     let (mut world, ann, (bob, _)) = lobby();
     told_by_s2(&mut world, 1, &[(500, 1, "one")]);
     world.say(ann, room("lobby"), 1, "two");
@@ -352,8 +353,8 @@ fn a_mark_covers_what_other_servers_took_before_it_though_nobody_followed_the_ro
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ann: two", "~done"]);
 }
 
-/// Zoe says so many lines at the other server, which has the first as its `from`-th; what a session is told of what
-/// it has read.
+/// Zoe sends this many messages on the other server, starting at sequence number `from`. Returns
+/// the read positions that a session receives.
 fn read_upto(world: &mut World, id: SessionId, from: u64, count: u64) -> Vec<ReadUpto> {
     let said = (from..from + count).map(|nth| (1500 + nth, 100 + u128::from(nth), "new"));
     told_by_s2(world, from, &said.collect::<Vec<_>>());
@@ -367,7 +368,7 @@ fn read_upto(world: &mut World, id: SessionId, from: u64, count: u64) -> Vec<Rea
 }
 
 #[test]
-fn whoever_has_more_new_lines_than_are_counted_is_told_below_what_they_begin() {
+fn saturated_unread_count_comes_with_read_position() {
     let (mut world, ann, (bob, _)) = lobby();
     world.say(ann, room("lobby"), 1, "read");
     let read = last(&world);
@@ -380,7 +381,7 @@ fn whoever_has_more_new_lines_than_are_counted_is_told_below_what_they_begin() {
 }
 
 #[test]
-fn nothing_is_kept_for_a_follower_who_has_gone() {
+fn disconnected_follower_leaves_no_state() {
     let (mut world, _, (bob, _)) = lobby();
     follow(&mut world, bob);
     assert_eq!(world.replica.chat.sessions.following().count(), 1);
@@ -389,7 +390,7 @@ fn nothing_is_kept_for_a_follower_who_has_gone() {
 }
 
 #[test]
-fn a_direct_message_that_one_device_has_shown_is_read_on_the_other() {
+fn direct_message_read_on_one_device_is_read_on_other() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let two = world.again(&welcome, Vec::new());
     follow(&mut world, two);
@@ -402,7 +403,7 @@ fn a_direct_message_that_one_device_has_shown_is_read_on_the_other() {
 }
 
 #[test]
-fn what_a_room_keeps_no_longer_is_not_new_any_more() {
+fn expired_messages_are_no_longer_unread() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     world.say(ann, room("lobby"), 1, "old");
@@ -415,7 +416,7 @@ fn what_a_room_keeps_no_longer_is_not_new_any_more() {
 }
 
 #[test]
-fn a_conversation_of_which_nothing_is_kept_is_none() {
+fn conversation_without_retained_messages_is_not_listed() {
     let (mut world, ann, (bob, welcome)) = lobby();
     world.say(ann, Target::Nick("bob".into()), 1, "psst");
     let direct = world.replica.chat.rooms.directs(welcome.account).next().unwrap();
@@ -423,14 +424,14 @@ fn a_conversation_of_which_nothing_is_kept_is_none() {
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ", "~done"]);
 }
 
-/// An account joined a room at another server.
+/// Records that an account joined a room on another server.
 fn joined_elsewhere(world: &mut World, account: AccountId, room: RoomId) {
     let joined = Register::Member { key: Key::MIN, state: Membership::Joined };
     world.replica.chat.rooms.write_for_tests(RegisterKey::Member(room, account), joined);
 }
 
 #[test]
-fn a_room_that_somebody_joined_elsewhere_is_told_once_its_name_is_here() {
+fn room_joined_elsewhere_is_listed_once_its_name_arrives() {
     let (mut world, _, (bob, welcome)) = lobby();
     joined_elsewhere(&mut world, welcome.account, RoomId::public("tea"));
     assert_eq!(follow(&mut world, bob), ["lobby 0/0 ", "~done"]);
@@ -441,7 +442,7 @@ fn a_room_that_somebody_joined_elsewhere_is_told_once_its_name_is_here() {
 }
 
 #[test]
-fn a_room_without_a_name_here_is_not_promised_for_later_either() {
+fn nameless_room_is_not_announced_for_later() {
     let (mut world, _, (bob, welcome)) = lobby();
     let tea = RoomId::public("tea");
     joined_elsewhere(&mut world, welcome.account, tea);
@@ -453,7 +454,7 @@ fn a_room_without_a_name_here_is_not_promised_for_later_either() {
 }
 
 #[test]
-fn whoever_has_many_rooms_is_told_of_them_in_pieces_and_in_steps() {
+fn many_rooms_are_sent_in_chunks_and_batches() {
     let (mut world, ann, (bob, welcome)) = lobby();
     for n in 0..1100_u64 {
         let (name, founder) = (format!("room-{n}"), welcome.account);
@@ -462,7 +463,7 @@ fn whoever_has_many_rooms_is_told_of_them_in_pieces_and_in_steps() {
         world.replica.chat.rooms.write_for_tests(RegisterKey::Room(room), founded);
         joined_elsewhere(&mut world, welcome.account, room);
     }
-    // Changes were told just now.
+    // A batch has just been sent.
     follow(&mut world, ann);
     world.say(ann, room("lobby"), 1, "hello");
     world.pass_ms(0);
@@ -482,7 +483,7 @@ fn whoever_has_many_rooms_is_told_of_them_in_pieces_and_in_steps() {
 }
 
 #[test]
-fn what_stands_above_a_hundred_lines_of_his_own_is_not_looked_for() {
+fn unread_search_stops_at_a_hundred_own_messages() {
     let (mut world, ann, (bob, _)) = lobby();
     world.say(ann, room("lobby"), 1, "tea?");
     for n in 2..=101 {
@@ -492,7 +493,7 @@ fn what_stands_above_a_hundred_lines_of_his_own_is_not_looked_for() {
 }
 
 #[test]
-fn what_has_changed_is_told_though_its_server_was_held_up() {
+fn changes_are_sent_after_server_stall() {
     let (mut world, ann, (bob, _)) = lobby();
     follow(&mut world, bob);
     world.say(ann, room("lobby"), 1, "hello");
@@ -502,7 +503,7 @@ fn what_has_changed_is_told_though_its_server_was_held_up() {
 }
 
 #[test]
-fn what_waits_for_its_tick_is_told_then_though_somebody_else_follows_before_it() {
+fn pending_batch_is_sent_at_its_tick_despite_new_follower() {
     let says: fn(&mut World, [SessionId; 2]) = |world, [ann, _]| {
         world.say(ann, room("lobby"), 2, "tea?");
     };

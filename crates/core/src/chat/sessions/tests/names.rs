@@ -1,4 +1,4 @@
-//! Rooms that are renamed, deleted and made again, by what those in them are told.
+//! Renamed, deleted and recreated rooms, checked by what their members receive.
 
 use std::sync::Arc;
 
@@ -21,7 +21,7 @@ use crate::wire::session::{
     by_id,
 };
 
-/// The last answer, without the number of its request.
+/// The last response, without its request number.
 fn answer(told: &[String]) -> &str {
     let answer = told.iter().rev().find_map(|told| told.strip_prefix('#'));
     answer.and_then(|answer| answer.split_once(' ')).map_or("", |(_, answer)| answer)
@@ -35,7 +35,7 @@ fn rename(world: &mut World, id: SessionId, room: &str, name: &str) -> String {
     asks(world, id, &RenameRoom { room: RoomId::public(room), name: name.into() })
 }
 
-/// Ann, whose program is today's, and bob, whose program is of the first release, in a room that ann founded.
+/// Ann with a current client and bob with a first-release client, in a room that ann founded.
 fn tea(servers: usize) -> (World, SessionId, SessionId) {
     tea_within(Limits::default(), servers)
 }
@@ -52,7 +52,7 @@ fn tea_within(limits: Limits, servers: usize) -> (World, SessionId, SessionId) {
     (world, ann, bob)
 }
 
-/// The rooms that items are of, as a program sees them.
+/// The room IDs in these items, as a client sees them.
 fn seen(items: &[Arc<Item>]) -> Vec<RoomId> {
     let room = |item: &Arc<Item>| match &**item {
         Item::RoomOpened(opened) => Some(opened.room.id),
@@ -64,27 +64,27 @@ fn seen(items: &[Arc<Item>]) -> Vec<RoomId> {
     items.iter().filter_map(room).collect()
 }
 
-/// Ann's room is called soup from now on, and she makes another one that is called tea.
+/// Ann renames her room to `soup`, and creates another called `tea`.
 fn gives_the_name_on(world: &mut World, ann: SessionId) {
     assert_eq!(rename(world, ann, "tea", "soup"), "done");
     assert_eq!(asks(world, ann, &MakeRoom { name: "tea".into() }), "done");
 }
 
-/// Says something to tea that was written at that unix millisecond.
+/// Sends a message to `tea` that was written at this Unix millisecond.
 fn says_late(world: &mut World, id: SessionId, ms: u64) {
     let (request, mid) = (world.request(), Mid::at(ms, 7));
     let (to, text, level) = (room("tea"), "hello".into(), Level::Stored);
     world.ask(id, Request::Send(Send { request, to, mid, text, level }));
 }
 
-/// The rooms in which something was said, in that order.
+/// The rooms of the messages written, in order.
 fn said_in(world: &World) -> Vec<RoomId> {
     let said = world.written.iter().filter(|event| event.identity().is_some());
     said.map(|event| event.room).collect()
 }
 
 #[test]
-fn a_renamed_room_goes_on_and_is_found_by_both_names() {
+fn renamed_room_is_found_by_both_names() {
     let (mut world, ann, _) = tea(1);
     world.say(ann, room("tea"), 1, "hello");
     assert_eq!(rename(&mut world, ann, "tea", "Soup"), "done");
@@ -96,7 +96,7 @@ fn a_renamed_room_goes_on_and_is_found_by_both_names() {
 }
 
 #[test]
-fn only_ops_rename_a_room_and_never_to_the_name_of_another() {
+fn only_moderators_rename_and_never_to_taken_name() {
     let (mut world, ann, bob) = tea(1);
     let no = "Forbidden: only moderators of tea can do that";
     assert_eq!(rename(&mut world, bob, "tea", "soup"), no);
@@ -107,7 +107,7 @@ fn only_ops_rename_a_room_and_never_to_the_name_of_another() {
 }
 
 #[test]
-fn an_old_name_is_another_rooms_once_somebody_makes_that_one() {
+fn old_name_passes_to_newly_created_room() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     assert_eq!(asks(&mut world, bob, &MakeRoom { name: "tea".into() }), "done");
@@ -120,14 +120,14 @@ fn an_old_name_is_another_rooms_once_somebody_makes_that_one() {
 }
 
 #[test]
-fn a_program_of_the_first_release_is_shown_a_renamed_room_under_the_id_of_the_name_it_asks_for() {
+fn legacy_client_sees_renamed_room_under_id_of_requested_name() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     let [tea, soup] = ["tea", "soup"].map(RoomId::public);
     world.say(ann, room("soup"), 1, "hello");
     assert_eq!(seen(&world.take(bob)), [tea], "what he had open stays as it was");
 
-    // He is shown each line once, and knows under which name.
+    // Bob receives each entry once, and knows under which name.
     assert_eq!(seen(&world.open(bob, "soup", Mode::Watch)), [tea, soup]);
     world.say(bob, room("soup"), 2, "hello");
     assert_eq!(seen(&world.take(bob)), [soup, soup]);
@@ -135,7 +135,7 @@ fn a_program_of_the_first_release_is_shown_a_renamed_room_under_the_id_of_the_na
 }
 
 #[test]
-fn a_program_of_the_first_release_is_shown_a_refounded_room_under_the_id_it_had() {
+fn legacy_client_sees_recreated_room_under_original_id() {
     let (mut world, ann, bob) = tea(1);
     let tea = RoomId::public("tea");
     asks(&mut world, ann, &DeleteRoom { room: tea });
@@ -148,7 +148,7 @@ fn a_program_of_the_first_release_is_shown_a_refounded_room_under_the_id_it_had(
 }
 
 #[test]
-fn a_deleted_room_is_closed_to_all_and_its_name_is_busy_for_a_moment() {
+fn deleted_room_closes_and_its_name_is_briefly_unavailable() {
     let (mut world, ann, bob) = tea(1);
     assert_eq!(asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") }), "done");
     assert_eq!(world.heard(bob), ["out of tea: ann, the room was deleted"]);
@@ -170,7 +170,7 @@ fn a_deleted_room_is_closed_to_all_and_its_name_is_busy_for_a_moment() {
 }
 
 #[test]
-fn a_room_of_whose_end_a_server_hears_first_is_closed_when_it_hears_of_its_beginning() {
+fn deletion_arriving_before_creation_closes_room() {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (bob, _) = world.guest("bob");
@@ -188,7 +188,7 @@ fn a_room_of_whose_end_a_server_hears_first_is_closed_when_it_hears_of_its_begin
 }
 
 #[test]
-fn a_line_for_a_deleted_room_does_not_come_back_in_the_next_one() {
+fn message_for_deleted_room_does_not_reach_successor() {
     let (mut world, ann, bob) = tea(1);
     let again = |world: &mut World| {
         let (request, mid) = (world.request(), Mid::at(WALL_MS, 1));
@@ -205,7 +205,7 @@ fn a_line_for_a_deleted_room_does_not_come_back_in_the_next_one() {
 }
 
 #[test]
-fn a_line_reaches_the_room_that_had_the_name_when_it_was_written() {
+fn message_reaches_room_that_had_name_when_written() {
     let (mut world, ann, _) = tea(1);
     world.pass_ms(3000);
     gives_the_name_on(&mut world, ann);
@@ -217,7 +217,7 @@ fn a_line_reaches_the_room_that_had_the_name_when_it_was_written() {
 }
 
 #[test]
-fn what_names_a_room_by_its_id_is_for_that_room_whatever_is_called_so_by_now() {
+fn reference_by_id_ignores_current_names() {
     let (mut world, ann, _) = tea(1);
     gives_the_name_on(&mut world, ann);
     let tea = RoomId::public("tea");
@@ -230,7 +230,7 @@ fn what_names_a_room_by_its_id_is_for_that_room_whatever_is_called_so_by_now() {
 }
 
 #[test]
-fn a_room_that_a_server_has_not_heard_of_is_made_there_as_the_one_that_it_is_elsewhere() {
+fn unreplicated_room_is_created_with_same_id() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     let tea = RoomId::public("tea");
@@ -238,7 +238,7 @@ fn a_room_that_a_server_has_not_heard_of_is_made_there_as_the_one_that_it_is_els
     assert_eq!((said_in(&world), world.replica.rooms().name(tea)), (vec![tea], Some("tea")));
 }
 
-/// All that the first release can ask of a room.
+/// Every first-release request about a room.
 fn all_asks(request: RequestId, said: &str) -> [Request; 7] {
     let (name, mid) = (|| said.to_owned(), Mid::at(WALL_MS, 9));
     let (of, text, level) = (room(said), "hello".to_owned(), Level::Stored);
@@ -255,7 +255,7 @@ fn all_asks(request: RequestId, said: &str) -> [Request; 7] {
 }
 
 #[test]
-fn a_hidden_room_is_answered_for_by_its_id_as_one_that_is_not_there() {
+fn hidden_room_by_id_is_indistinguishable_from_nonexistent() {
     let (mut world, ann, _) = tea(1);
     let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
     let (door, listing) = (Some(Door::Invited), Some(Listing::Hidden));
@@ -276,12 +276,12 @@ fn a_hidden_room_is_answered_for_by_its_id_as_one_that_is_not_there() {
     for id in [tea, RoomId::direct(people[0], people[1])] {
         assert_eq!(told(id, "soup", 0), nowhere);
     }
-    // Whoever comes to a name that nobody has, or says something there, makes a room.
+    // Joining or posting to an unused name creates a room.
     assert_eq!(told(tea, "tea", 3), told(RoomId::public("cup"), "cup", 3));
 }
 
 #[test]
-fn of_a_room_that_is_not_here_is_said_which_server_may_know_it() {
+fn unknown_room_refusal_names_unreachable_servers() {
     let (mut world, ann, _) = tea(2);
     world.give(Input::LinkDown(LinkId(2)));
     world.take(ann);
@@ -291,7 +291,7 @@ fn of_a_room_that_is_not_here_is_said_which_server_may_know_it() {
 }
 
 #[test]
-fn whoever_was_in_a_deleted_room_is_told_that_his_line_was_for_that_one() {
+fn former_member_is_told_message_was_for_deleted_room() {
     let (mut world, ann, _) = tea(1);
     let (eve, tea) = (world.guest("eve").0, RoomId::public("tea"));
     assert_eq!(asks(&mut world, ann, &DeleteRoom { room: tea }), "done");
@@ -305,7 +305,7 @@ fn whoever_was_in_a_deleted_room_is_told_that_his_line_was_for_that_one() {
 }
 
 #[test]
-fn a_program_that_hears_of_no_new_name_goes_on_in_the_room_that_it_has_open() {
+fn client_unaware_of_rename_keeps_posting_to_open_room() {
     let (mut world, ann, bob) = tea(1);
     world.pass_ms(3000);
     gives_the_name_on(&mut world, ann);
@@ -315,7 +315,7 @@ fn a_program_that_hears_of_no_new_name_goes_on_in_the_room_that_it_has_open() {
 }
 
 #[test]
-fn a_line_that_comes_again_is_found_where_it_was_taken() {
+fn retried_message_is_found_in_room_that_accepted_it() {
     for recent_mids in [9, 1] {
         let limits = Limits { recent_mids, ..Limits::default() };
         let (mut world, ann, _) = tea_within(limits, 1);
@@ -323,7 +323,7 @@ fn a_line_that_comes_again_is_found_where_it_was_taken() {
         gives_the_name_on(&mut world, ann);
         let (cid, welcome) = world.guest("cid");
         world.open(cid, "tea", Mode::Watch);
-        // Written by a clock that is a second behind, in a room that was made since.
+        // Written with a clock that is a second behind, to a room created since.
         let written = WALL_MS + 2000;
         [written, written + 1].into_iter().for_each(|ms| says_late(&mut world, cid, ms));
         let again = world.again(&welcome, vec![]);
@@ -333,7 +333,7 @@ fn a_line_that_comes_again_is_found_where_it_was_taken() {
 }
 
 #[test]
-fn whoever_was_away_finds_his_room_open_though_another_one_has_its_name() {
+fn reattach_reopens_room_whose_name_was_taken() {
     for mode in [Mode::Join, Mode::Watch] {
         let (mut world, ann, _) = tea(1);
         world.open(ann, "cup", Mode::Join);
@@ -354,7 +354,7 @@ fn whoever_was_away_finds_his_room_open_though_another_one_has_its_name() {
 }
 
 #[test]
-fn whoever_knows_that_a_name_was_given_on_finds_both_rooms_open() {
+fn client_aware_of_name_change_reopens_both_rooms() {
     let (mut world, ann, _) = tea(1);
     world.open(ann, "cup", Mode::Join);
     let attach = Attach { minor: CLIENT_MINOR, ..guest("cid") };
@@ -374,7 +374,7 @@ fn whoever_knows_that_a_name_was_given_on_finds_both_rooms_open() {
 }
 
 #[test]
-fn whoever_was_away_when_his_room_was_deleted_is_told_so_and_makes_none() {
+fn reattach_reports_deleted_room_and_creates_none() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
@@ -390,7 +390,7 @@ fn whoever_was_away_when_his_room_was_deleted_is_told_so_and_makes_none() {
 }
 
 #[test]
-fn no_room_is_deleted_while_a_server_is_away() {
+fn deletion_requires_all_servers() {
     let (mut world, ann, _) = tea(3);
     world.give(Input::LinkDown(LinkId(3)));
     let told = asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
@@ -400,7 +400,7 @@ fn no_room_is_deleted_while_a_server_is_away() {
 }
 
 #[test]
-fn a_program_that_follows_its_account_writes_to_the_room_that_is_called_so_by_now() {
+fn following_client_posts_to_current_holder_of_name() {
     let (mut world, ann, bob) = tea(1);
     follow(&mut world, bob);
     world.pass_ms(3000);
@@ -411,7 +411,7 @@ fn a_program_that_follows_its_account_writes_to_the_room_that_is_called_so_by_no
 }
 
 #[test]
-fn a_program_of_the_first_release_is_told_a_renamed_room_by_the_name_that_it_asked_for() {
+fn legacy_client_sees_renamed_room_under_requested_name() {
     let (mut world, ann, _) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     let (cid, _) = world.guest("cid");
@@ -422,7 +422,7 @@ fn a_program_of_the_first_release_is_told_a_renamed_room_by_the_name_that_it_ask
     assert_eq!(answer(&world.asks(cid, open)), "open tea: ");
 }
 
-/// The rooms in the list that somebody is shown.
+/// The room IDs in the directory that a user receives.
 fn listed(world: &mut World, id: SessionId) -> Vec<RoomId> {
     let request = world.request();
     world.ask(id, Request::from(ListRooms { request }));
@@ -435,12 +435,12 @@ fn listed(world: &mut World, id: SessionId) -> Vec<RoomId> {
 }
 
 #[test]
-fn each_program_finds_a_room_in_the_list_under_the_id_that_it_knows() {
+fn directory_uses_ids_that_each_client_expects() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     let told = [ann, bob].map(|id| listed(&mut world, id));
     assert_eq!(told, ["tea", "soup"].map(|name| vec![RoomId::public(name)]));
-    // Written in wide letters it is the same name, but not to a program of the first release.
+    // In full-width letters the name is the same, except to a first-release client.
     let mut world = with_disk(Limits::default(), 1);
     let ((bob, _), (cid, _)) = (world.guest("bob"), world.guest("cid"));
     world.open(bob, "ＴＥＡ", Mode::Join);
@@ -448,7 +448,7 @@ fn each_program_finds_a_room_in_the_list_under_the_id_that_it_knows() {
 }
 
 #[test]
-fn what_a_program_of_the_first_release_marks_in_a_renamed_room_is_read() {
+fn legacy_clients_marker_in_renamed_room_counts() {
     let (mut world, ann, bob) = tea(1);
     rename(&mut world, ann, "tea", "soup");
     world.open(bob, "soup", Mode::Watch);
@@ -465,7 +465,7 @@ fn what_a_program_of_the_first_release_marks_in_a_renamed_room_is_read() {
 }
 
 #[test]
-fn of_rooms_that_a_program_of_the_first_release_spells_otherwise_so_many_are_remembered() {
+fn legacy_aliases_are_bounded() {
     let limits = Limits { session_rate: 1_000_000, ..Limits::default() };
     let (mut world, _, bob) = tea_within(limits, 1);
     let remembered = (0..=512).map(|nth| {
@@ -481,7 +481,7 @@ fn of_rooms_that_a_program_of_the_first_release_spells_otherwise_so_many_are_rem
 }
 
 #[test]
-fn a_deleted_room_by_invitation_is_closed_for_that_and_not_for_its_door() {
+fn deleted_private_room_closes_with_deletion_as_reason() {
     let (mut world, ann, bob) = tea(1);
     let (room, door) = (RoomId::public("tea"), Some(Door::Invited));
     asks(&mut world, ann, &SetRoom { room, door, listing: None, writers: None });
@@ -491,7 +491,7 @@ fn a_deleted_room_by_invitation_is_closed_for_that_and_not_for_its_door() {
 }
 
 #[test]
-fn no_other_room_is_given_the_name_of_one_that_was_deleted_just_now() {
+fn just_deleted_name_cannot_be_taken_by_rename() {
     let (mut world, ann, _) = tea(1);
     world.open(ann, "cup", Mode::Join);
     asks(&mut world, ann, &DeleteRoom { room: RoomId::public("tea") });
@@ -505,7 +505,7 @@ fn no_other_room_is_given_the_name_of_one_that_was_deleted_just_now() {
 }
 
 #[test]
-fn a_room_is_called_as_its_founder_wrote_it_in_the_fewest_characters() {
+fn room_name_is_stored_in_composed_form() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "Cafe\u{301}", Mode::Join);

@@ -1,4 +1,4 @@
-//! Who comes in at a door that lets no guests in: whoever shows a link there.
+//! Admission by link on a listener that refuses guests.
 
 use super::invited::invite;
 use super::mine::with_disk_of;
@@ -16,10 +16,10 @@ use crate::types::secret::Secret;
 use crate::types::token::TokenKey;
 use crate::wire::session::{Mode, Request};
 
-/// What is told to whoever comes too late.
+/// The refusal for a used-up invitation.
 const USED_UP: &str = "Forbidden: this invitation has been used up; ask for a new one";
 
-/// What a newcomer is told at a door that lets no guests in.
+/// The response to a new user on a listener that refuses guests.
 pub(super) fn at_closed_door(world: &mut World, nick: &str, shows: Option<&Secret>) -> String {
     let id = world.session();
     let came = Came { guests: Guests::Refused, from: None };
@@ -32,7 +32,7 @@ pub(super) fn at_closed_door(world: &mut World, nick: &str, shows: Option<&Secre
     world.heard(id).first().cloned().unwrap_or_default()
 }
 
-/// Somebody without an account shows a link at a door that lets no guests in.
+/// A user without an account presents a link on a listener that refuses guests.
 fn shows(world: &mut World, nick: &str, link: &UseInvitation) -> SessionId {
     let id = world.session();
     world.give(Input::Came(id, Came { guests: Guests::Refused, from: None }));
@@ -41,7 +41,7 @@ fn shows(world: &mut World, nick: &str, link: &UseInvitation) -> SessionId {
     id
 }
 
-/// Eve comes in by a link, at such a door.
+/// Eve joins by a link on such a listener.
 pub(super) fn newcomer(world: &mut World, link: &UseInvitation) -> SessionId {
     let id = shows(world, "eve", link);
     world.welcome(id);
@@ -49,7 +49,7 @@ pub(super) fn newcomer(world: &mut World, link: &UseInvitation) -> SessionId {
 }
 
 #[test]
-fn where_no_guests_come_in_an_invitation_lets_in_as_many_as_it_is_for() {
+fn invitation_admits_its_limit_where_guests_are_refused() {
     let (mut world, (ann, _), _) = owned();
     let told = at_closed_door(&mut world, "eve", None);
     assert!(told.starts_with("Forbidden: guests are not allowed here: log in"), "{told}");
@@ -61,7 +61,7 @@ fn where_no_guests_come_in_an_invitation_lets_in_as_many_as_it_is_for() {
 }
 
 #[test]
-fn where_no_guests_come_in_the_first_owner_does_by_his_link() {
+fn owner_link_admits_first_owner_where_guests_are_refused() {
     let mut world = with_disk(Limits::default(), 1);
     assert_eq!(at_closed_door(&mut world, "ann", Some(&pass(0))), "welcome ann");
     let (bob, _) = world.guest("bob");
@@ -75,7 +75,7 @@ fn where_no_guests_come_in_the_first_owner_does_by_his_link() {
 }
 
 #[test]
-fn whoever_has_an_invitation_that_is_not_known_here_is_told_which_server_may_know_it() {
+fn unknown_invitation_refusal_names_unreachable_servers() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (bob, _) = world.guest("bob");
@@ -94,7 +94,7 @@ fn whoever_has_an_invitation_that_is_not_known_here_is_told_which_server_may_kno
 }
 
 #[test]
-fn a_link_into_a_room_lets_no_newcomers_in_once_its_maker_may_not_invite_them() {
+fn room_link_admits_no_newcomers_once_creator_cannot_invite_them() {
     let (mut world, (ann, _), (bob, second)) = owned();
     let office = |rank| Appoint { room: RoomId::cluster(), account: second, rank };
     assert_eq!(ask(&mut world, ann, &office(Rank::Op)), "done");
@@ -107,7 +107,7 @@ fn a_link_into_a_room_lets_no_newcomers_in_once_its_maker_may_not_invite_them() 
 }
 
 #[test]
-fn a_link_for_one_lets_one_newcomer_in_though_two_show_it_at_the_same_moment() {
+fn single_use_link_admits_one_of_two_concurrent_newcomers() {
     let (mut world, (ann, _), _) = owned();
     let link = UseInvitation { secret: invite(&mut world, ann, None, 1) };
     world.fsync = Fsync::WhenToldTo;
@@ -118,7 +118,7 @@ fn a_link_for_one_lets_one_newcomer_in_though_two_show_it_at_the_same_moment() {
 }
 
 #[test]
-fn a_link_for_one_lets_nobody_else_in_though_the_server_dies_as_it_welcomes_him() {
+fn single_use_link_stays_used_if_server_dies_during_welcome() {
     let (mut world, (ann, _), _) = owned();
     let link = UseInvitation { secret: invite(&mut world, ann, None, 1) };
     world.fsync = Fsync::WhenToldTo;

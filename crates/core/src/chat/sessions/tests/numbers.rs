@@ -1,4 +1,4 @@
-//! Numbers that no log can have.
+//! Sequence numbers that no log can have.
 
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ fn event(seq: u64) -> Event {
     }
 }
 
-/// Whether a peer is still linked after that frame, and after everything that follows from it.
+/// Whether a peer is still linked after this frame and all its effects.
 fn is_taken(loaded: &Loaded, frame: Frame) -> bool {
     let mut world = world_of(Limits::default(), 3, loaded);
     link_up(&mut world, 2);
@@ -38,7 +38,7 @@ fn is_taken(loaded: &Loaded, frame: Frame) -> bool {
 }
 
 #[test]
-fn a_peer_that_counts_beyond_what_a_log_can_have_is_cut_off() {
+fn peer_with_impossible_sequence_number_is_disconnected() {
     let none = Loaded::default();
     for (upto, taken) in [(SEQ_MAX, true), (SEQ_MAX + 1, false), (u64::MAX, false)] {
         let haves = || Haves { haves: vec![Have { log: LOG, upto, chain: 1 }] };
@@ -53,7 +53,7 @@ fn a_peer_that_counts_beyond_what_a_log_can_have_is_cut_off() {
 }
 
 #[test]
-fn a_log_that_is_as_long_as_a_log_can_be_is_served_and_takes_no_more() {
+fn full_log_is_served_and_accepts_no_more() {
     let head = LoadedLog { log: LOG, upto: SEQ_MAX, chain: 1, hlc: Hlc::at_ms(5) };
     let full = Loaded { logs: vec![head], ..Loaded::default() };
     let have = Have { log: LOG, upto: SEQ_MAX, chain: 1 };

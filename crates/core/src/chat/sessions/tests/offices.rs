@@ -1,4 +1,4 @@
-//! What the owner of a cluster gives and takes, up to the last bound.
+//! The roles that the cluster's owner grants and revokes, and their limits.
 
 use super::owner::{ask, owned, pass};
 use super::world::*;
@@ -17,7 +17,7 @@ use crate::types::time::Key;
 const CLUSTER: RoomId = RoomId::cluster();
 
 #[test]
-fn what_the_owner_has_done_already_is_written_no_second_time() {
+fn redundant_owner_actions_write_nothing() {
     let (mut world, (ann, first), (bob, second)) = owned();
     let written = world.written.len();
     let appoint = Appoint { room: CLUSTER, account: first, rank: Rank::Founder };
@@ -34,7 +34,7 @@ fn what_the_owner_has_done_already_is_written_no_second_time() {
 }
 
 #[test]
-fn a_cluster_goes_to_and_fro_as_often_as_its_owners_want() {
+fn cluster_can_be_transferred_back_and_forth() {
     let (mut world, mut owner, mut other) = owned();
     for _ in 0..24 {
         let appoint = Appoint { room: CLUSTER, account: other.1, rank: Rank::Founder };
@@ -43,7 +43,7 @@ fn a_cluster_goes_to_and_fro_as_often_as_its_owners_want() {
     }
 }
 
-/// What the last of so many owners is told who hands the cluster over.
+/// The response to a transfer by the last of this many owners.
 fn hands_over_after(owners: u64) -> String {
     let by = AccountId::new(5);
     let granted = |n: u64| {
@@ -60,7 +60,7 @@ fn hands_over_after(owners: u64) -> String {
 }
 
 #[test]
-fn a_cluster_is_handed_over_until_it_has_had_a_thousand_owners() {
+fn transfers_are_limited_to_a_thousand_owners() {
     assert_eq!(hands_over_after(999), "done");
     let full = "Forbidden: this cluster has reached the limit of 1000 owners";
     assert_eq!(hands_over_after(1000), full);

@@ -1,4 +1,4 @@
-//! Changes that reach a server late: what somebody else did since is not undone.
+//! Changes that reach a server late do not undo what someone else did since.
 
 use super::again::{tea, whom, written};
 use super::world::*;
@@ -11,7 +11,7 @@ use crate::types::event::{Rank, Retention};
 use crate::types::id::{Mid, RequestId, RoomId};
 use crate::wire::session::{Asked, Mode, Request};
 
-/// What ann asks for while it is so already, and how bob undoes it.
+/// Pairs of a redundant change by ann and the change with which bob undoes it.
 fn undone() -> [[Request; 2]; 5] {
     let (request, mid, room) = (RequestId(0), Mid::default(), RoomId::public("tea"));
     let topic = |text: &str| {
@@ -42,7 +42,7 @@ fn undone() -> [[Request; 2]; 5] {
 }
 
 #[test]
-fn what_somebody_else_has_undone_since_stays_so_though_it_is_asked_for_again() {
+fn stale_retry_does_not_override_another_users_change() {
     let mut world = with_disk(Limits::default(), 1);
     let people = ["ann", "bob", "eve", "dan"].map(|nick| world.guest(nick));
     let [(ann, welcome), (bob, _), ..] = people;
@@ -71,7 +71,7 @@ fn what_somebody_else_has_undone_since_stays_so_though_it_is_asked_for_again() {
     }
 }
 
-/// Sets the topic of the room of tea, under that name for the change.
+/// Sets the topic of the room `tea` with this change ID.
 fn sets_topic(text: &'static str, mid: Mid) -> impl Fn(u64) -> Request {
     move |n| {
         let (request, text) = (RequestId(n), Some(text.to_string()));
@@ -80,7 +80,7 @@ fn sets_topic(text: &'static str, mid: Mid) -> impl Fn(u64) -> Request {
 }
 
 #[test]
-fn what_somebody_changed_last_counts_though_it_reaches_a_server_late() {
+fn users_own_latest_change_wins_even_if_late() {
     let (mut world, ..) = tea();
     let (zoe, welcome) = world.guest("zoe");
     world.pass_ms(1);
@@ -92,7 +92,7 @@ fn what_somebody_changed_last_counts_though_it_reaches_a_server_late() {
 }
 
 #[test]
-fn whoever_has_a_clock_that_is_minutes_behind_is_not_taken_for_late() {
+fn clock_minutes_behind_does_not_make_change_stale() {
     let (mut world, _, bob) = tea();
     world.pass_ms(1);
     world.asks(bob, sets_topic("milk", Mid::at(WALL_MS, 80)));

@@ -1,4 +1,4 @@
-//! Who owns the cluster, and what he may do with its rooms, by what he is told.
+//! Cluster ownership, and the owner's permissions in rooms.
 
 use super::access::told_of_room;
 use super::world::*;
@@ -27,13 +27,13 @@ use crate::wire::session::{CloseMode, Mode, Request, Target};
 
 pub(super) const DAY_MS: u64 = 86_400_000;
 
-/// The secret of a link that was made so long after the beginning.
+/// The secret of an owner link created this long after the start.
 pub(super) fn pass(after_ms: u64) -> Secret {
     let pass = Pass { made_ms: WALL_MS + after_ms, number: 5 };
     pass.seal(&TokenKey::new([1; 32]), ClusterId::new(1))
 }
 
-/// Asks something once, under a name that says how often it was asked before; tells the last answer.
+/// Sends a request once with this change ID, and returns the last response.
 pub(super) fn once<F: Feature>(world: &mut World, id: SessionId, mid: u128, feature: &F) -> String {
     let request = world.request();
     world.ask(id, kit::asked(request, Mid::at(WALL_MS, mid), feature));
@@ -42,7 +42,7 @@ pub(super) fn once<F: Feature>(world: &mut World, id: SessionId, mid: u128, feat
     answer.unwrap_or_default().to_owned()
 }
 
-/// Asks as programs do: again while the server is busy with it.
+/// Sends a request as clients do, retrying while the server is busy.
 pub(super) fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> String {
     let RequestId(mid) = world.request();
     for _ in 0..5 {
@@ -64,7 +64,7 @@ pub(super) fn owned() -> (World, (SessionId, AccountId), (SessionId, AccountId))
 }
 
 #[test]
-fn whoever_opens_the_link_first_owns_the_cluster_and_the_second_is_told_who_does() {
+fn first_to_redeem_link_owns_cluster_and_second_is_told_who() {
     let (mut world, (ann, _), (bob, _)) = owned();
     let told = ask(&mut world, bob, &Own { secret: pass(0) });
     assert!(told.starts_with("Forbidden: ann opened a link first and owns"), "{told}");
@@ -73,7 +73,7 @@ fn whoever_opens_the_link_first_owns_the_cluster_and_the_second_is_told_who_does
 }
 
 #[test]
-fn a_newer_link_makes_another_owner_and_an_older_one_does_not() {
+fn newer_link_changes_owner_and_older_does_not() {
     let (mut world, (ann, _), (bob, _)) = owned();
     assert_eq!(ask(&mut world, bob, &Own { secret: pass(5) }), "done");
     let told = ask(&mut world, ann, &Own { secret: pass(4) });
@@ -81,7 +81,7 @@ fn a_newer_link_makes_another_owner_and_an_older_one_does_not() {
 }
 
 #[test]
-fn however_often_a_cluster_was_handed_over_a_new_link_takes_it_back() {
+fn new_link_recovers_cluster_after_any_number_of_transfers() {
     let eve = AccountId::new(5);
     let handed_over = |n: u64| {
         let (key, merge) = (Key { seq: n + 1, ..Key::MIN }, Merge::First);
@@ -97,7 +97,7 @@ fn however_often_a_cluster_was_handed_over_a_new_link_takes_it_back() {
 }
 
 #[test]
-fn a_link_is_good_for_a_day_and_in_its_own_cluster() {
+fn link_is_valid_for_a_day_in_its_own_cluster() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     let other = Pass { made_ms: WALL_MS, number: 5 };
@@ -113,7 +113,7 @@ fn a_link_is_good_for_a_day_and_in_its_own_cluster() {
 }
 
 #[test]
-fn nobody_is_told_that_he_owns_the_cluster_before_the_other_servers_have_it() {
+fn ownership_is_not_confirmed_before_replication() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -125,7 +125,7 @@ fn nobody_is_told_that_he_owns_the_cluster_before_the_other_servers_have_it() {
 }
 
 #[test]
-fn a_server_that_hears_too_few_others_makes_no_owner() {
+fn ownership_claim_needs_quorum() {
     let mut world = world_of(Limits::default(), 3, &crate::store::Loaded::default());
     world.pass_ms(1600);
     let (ann, _) = world.guest("ann");
@@ -134,7 +134,7 @@ fn a_server_that_hears_too_few_others_makes_no_owner() {
 }
 
 #[test]
-fn the_cluster_is_handed_over_and_never_without_an_owner() {
+fn cluster_is_transferred_but_never_ownerless() {
     let (mut world, (ann, first), (bob, second)) = owned();
     let cluster = RoomId::cluster();
     let appoint = |account, rank| Appoint { room: cluster, account, rank };
@@ -147,7 +147,7 @@ fn the_cluster_is_handed_over_and_never_without_an_owner() {
 }
 
 #[test]
-fn the_owner_is_a_founder_of_every_room_that_he_may_know_of() {
+fn owner_is_founder_of_every_visible_room() {
     let (mut world, (ann, first), (bob, _)) = owned();
     let [tea, den] = ["tea", "den"].map(|name| {
         world.open(bob, name, Mode::Join);
@@ -166,7 +166,7 @@ fn the_owner_is_a_founder_of_every_room_that_he_may_know_of() {
 }
 
 #[test]
-fn the_owner_makes_himself_the_founder_of_a_room_that_he_is_in() {
+fn owner_can_take_over_joined_room() {
     let (mut world, (ann, account), (bob, _)) = owned();
     [bob, ann].into_iter().for_each(|id| drop(world.open(id, "tea", Mode::Join)));
     let room = RoomId::public("tea");
@@ -176,7 +176,7 @@ fn the_owner_makes_himself_the_founder_of_a_room_that_he_is_in() {
 }
 
 #[test]
-fn the_owner_deletes_a_room_by_invitation_once_everybody_has_left_it() {
+fn owner_can_delete_abandoned_private_room() {
     let (mut world, (ann, _), (bob, _)) = owned();
     world.open(bob, "den", Mode::Join);
     let room = RoomId::public("den");
@@ -191,7 +191,7 @@ fn the_owner_deletes_a_room_by_invitation_once_everybody_has_left_it() {
 }
 
 #[test]
-fn the_new_owner_and_the_old_one_are_told_what_they_may_do_in_their_rooms_by_now() {
+fn transfer_updates_room_permissions_of_both_owners() {
     let (mut world, (ann, _), (bob, second)) = owned();
     let cid = world.guest("cid").0;
     for id in [cid, ann, bob] {
@@ -208,7 +208,7 @@ fn the_new_owner_and_the_old_one_are_told_what_they_may_do_in_their_rooms_by_now
 }
 
 #[test]
-fn whoever_hands_the_cluster_over_is_shown_no_more_of_rooms_that_he_did_not_join() {
+fn former_owner_loses_access_to_unjoined_rooms() {
     let (mut world, (ann, first), (bob, second)) = owned();
     world.open(bob, "den", Mode::Join);
     let room = RoomId::public("den");
@@ -225,7 +225,7 @@ fn whoever_hands_the_cluster_over_is_shown_no_more_of_rooms_that_he_did_not_join
 }
 
 #[test]
-fn the_owner_is_shown_no_more_of_a_private_room_that_he_left_once_he_is_no_op_of_it() {
+fn demoted_owner_loses_access_to_private_room_they_left() {
     let (mut world, (ann, _), (bob, _)) = owned();
     [bob, ann].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
     let role = |world: &mut World, rank| {
@@ -245,7 +245,7 @@ fn the_owner_is_shown_no_more_of_a_private_room_that_he_left_once_he_is_no_op_of
 }
 
 #[test]
-fn a_room_without_ops_gets_one_of_its_members_from_the_owner() {
+fn owner_appoints_member_as_moderator_of_unmoderated_room() {
     let (mut world, (ann, first), (bob, second)) = owned();
     world.open(bob, "tea", Mode::Join);
     let (cid, welcome) = world.guest("cid");
@@ -264,7 +264,7 @@ fn a_room_without_ops_gets_one_of_its_members_from_the_owner() {
 }
 
 #[test]
-fn nobody_is_told_that_he_owns_the_cluster_while_a_linked_server_lacks_that() {
+fn ownership_is_not_confirmed_while_linked_server_lacks_it() {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
     let (ann, _) = world.guest("ann");

@@ -1,4 +1,4 @@
-//! What a page says of itself: whether it can be all there is.
+//! Whether a history page reports itself as complete.
 
 use super::world::*;
 use crate::chat::features::History;
@@ -11,7 +11,7 @@ use crate::wire::session::{Item, Mode, Page, Request};
 
 const OTHERS: [u8; 2] = [2, 3];
 
-/// s1 of three, with links to both, somebody who talks and somebody who reads.
+/// s1 of three, linked to both others, with a sender and a reader.
 fn linked() -> (World, SessionId, SessionId) {
     let mut world = with_disk(Limits::default(), 3);
     for n in OTHERS {
@@ -38,7 +38,7 @@ fn told_page(world: &mut World, reader: SessionId) -> Page {
     page.unwrap_or_else(|| panic!("no page: {items:?}"))
 }
 
-/// Whether a page is called complete; all servers are linked.
+/// Whether a page is reported complete while all servers are linked.
 #[track_caller]
 fn is_complete(world: &mut World, reader: SessionId) -> bool {
     ask_page(world, reader);
@@ -56,7 +56,7 @@ fn lives(world: &mut World, n: u8) {
 }
 
 #[test]
-fn a_page_is_not_called_complete_before_every_link_has_said_what_it_holds() {
+fn page_is_incomplete_until_every_link_reports_its_state() {
     let (mut world, _, bob) = linked();
     assert!(is_complete(&mut world, bob));
     world.give(Input::LinkDown(LinkId(3)));
@@ -71,7 +71,7 @@ fn a_page_is_not_called_complete_before_every_link_has_said_what_it_holds() {
 }
 
 #[test]
-fn a_page_is_not_called_complete_while_what_a_server_says_comes_late() {
+fn page_is_incomplete_while_round_trip_is_slow() {
     let (mut world, _, bob) = linked();
     let pong = |world: &mut World, ms: u64| {
         let sent_micros = world.now.time.as_micros() - ms * 1000;
@@ -94,7 +94,7 @@ fn a_page_is_not_called_complete_while_what_a_server_says_comes_late() {
 }
 
 #[test]
-fn a_page_is_not_called_complete_while_the_disk_takes_nothing_or_takes_long() {
+fn page_is_incomplete_while_disk_is_failing_or_slow() {
     let (mut world, ann, bob) = linked();
     world.fsync = Fsync::WhenToldTo;
     world.say(ann, room("lobby"), 1, "one");
@@ -115,7 +115,7 @@ fn a_page_is_not_called_complete_while_the_disk_takes_nothing_or_takes_long() {
 }
 
 #[test]
-fn a_page_is_not_called_complete_while_a_link_is_silent() {
+fn page_is_incomplete_while_link_is_silent() {
     let (mut world, _, bob) = linked();
     for _ in 0..21 {
         world.pass_ms(100);
@@ -127,7 +127,7 @@ fn a_page_is_not_called_complete_while_a_link_is_silent() {
 }
 
 #[test]
-fn a_page_is_as_complete_as_it_was_when_it_was_asked_for() {
+fn page_completeness_reflects_time_of_request() {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     for n in OTHERS {
         world.link(n);
@@ -146,7 +146,7 @@ fn a_page_is_as_complete_as_it_was_when_it_was_asked_for() {
 }
 
 #[test]
-fn whoever_reads_what_no_token_of_his_covers_is_given_one_before_it() {
+fn reading_uncovered_entries_sends_token_first() {
     let (mut world, ann, bob) = linked();
     world.take(bob);
     world.say(ann, room("lobby"), 1, "hello");
@@ -168,7 +168,7 @@ fn whoever_reads_what_no_token_of_his_covers_is_given_one_before_it() {
 }
 
 #[test]
-fn a_page_is_not_called_complete_while_there_are_two_of_a_log() {
+fn page_is_incomplete_while_log_is_forked() {
     let (mut world, _, bob) = linked();
     assert!(is_complete(&mut world, bob));
     let log = Log::of(world.replica.node.config.me.origin);

@@ -1,4 +1,4 @@
-//! The people of a room, and what follows an account: told as they change, to whoever asked for it.
+//! Subscriptions to member lists and account-wide state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,14 +33,14 @@ fn lobby() -> RoomId {
     RoomId::public(LOBBY)
 }
 
-/// Asks; what the asker is told.
+/// Sends a request, and returns what the requester receives.
 fn ask<F: Feature>(world: &mut World, id: SessionId, feature: &F) -> Vec<Arc<Item>> {
     let request = world.request();
     world.ask(id, asked(request.0, feature));
     world.take(id)
 }
 
-/// The facts of one kind among items.
+/// The updates of one type among these items.
 fn facts<T: Tell>(items: &[Arc<Item>]) -> Vec<T> {
     let fact = |item: &Arc<Item>| match &**item {
         Item::Fact(fact) => T::read(fact),
@@ -57,13 +57,13 @@ fn name(person: &Person) -> String {
     }
 }
 
-/// The people told, each time in one line.
+/// The member lists received, one per line.
 fn people(items: &[Arc<Item>]) -> Vec<String> {
     let names = |told: &People| told.people.iter().map(name).collect::<Vec<_>>().join(", ");
     facts::<People>(items).iter().map(names).collect()
 }
 
-/// Founds the lobby, and watches it.
+/// Founds the lobby, and subscribes to its member list.
 fn watch(world: &mut World, nick: &str) -> SessionId {
     let (id, _) = world.guest(nick);
     world.open(id, LOBBY, Mode::Join);
@@ -72,7 +72,7 @@ fn watch(world: &mut World, nick: &str) -> SessionId {
 }
 
 #[test]
-fn watchers_are_told_once_when_three_people_come_in_one_second() {
+fn three_arrivals_in_one_second_cause_one_update() {
     let mut world = with_disk(Limits::default(), 1);
     let ann = watch(&mut world, "ann");
     for nick in ["bob", "cid", "dan"] {
@@ -85,7 +85,7 @@ fn watchers_are_told_once_when_three_people_come_in_one_second() {
 }
 
 #[test]
-fn a_server_wakes_up_for_watchers_a_second_after_a_change_and_not_without_one() {
+fn timer_is_set_only_after_a_change() {
     let mut world = with_disk(Limits::default(), 1);
     watch(&mut world, "ann");
     world.pass_ms(2000);
@@ -96,7 +96,7 @@ fn a_server_wakes_up_for_watchers_a_second_after_a_change_and_not_without_one() 
 }
 
 #[test]
-fn whoever_comes_to_a_watched_room_is_told_of_it_and_then_of_himself() {
+fn new_subscriber_gets_snapshot_and_then_own_arrival() {
     let mut world = with_disk(Limits::default(), 1);
     let ann = watch(&mut world, "ann");
     let (bob, _) = world.guest("bob");
@@ -108,7 +108,7 @@ fn whoever_comes_to_a_watched_room_is_told_of_it_and_then_of_himself() {
 }
 
 #[test]
-fn only_a_room_that_is_open_is_watched_and_only_while_it_is() {
+fn subscription_requires_open_room() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
     let codes = |items: Vec<Arc<Item>>| -> Vec<Code> {
@@ -123,10 +123,10 @@ fn only_a_room_that_is_open_is_watched_and_only_while_it_is() {
 }
 
 #[test]
-fn a_room_of_which_a_server_has_not_heard_keeps_the_name_that_its_people_know() {
+fn unreplicated_room_keeps_name_known_to_clients() {
     let mut world = with_disk(Limits::default(), 1);
     let (_, welcome) = world.guest("ann");
-    // She made it at another server.
+    // Ann created it on another server.
     let opened = Opened { room: LOBBY.into(), since: Hlc::default() };
     let ann = world.again(&welcome, vec![opened]);
     world.take(ann);
@@ -140,7 +140,7 @@ fn a_room_of_which_a_server_has_not_heard_keeps_the_name_that_its_people_know() 
 }
 
 #[test]
-fn a_watcher_who_does_not_read_is_told_once_he_does() {
+fn backlogged_subscriber_is_updated_after_draining() {
     let limits = Limits { session_queue_bytes: 1000, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let ann = watch(&mut world, "ann");
@@ -156,7 +156,7 @@ fn a_watcher_who_does_not_read_is_told_once_he_does() {
     assert_eq!(people(&world.take(ann)), ["ann, bob"]);
 }
 
-/// Two servers that are linked, each with a disk and a TCP port of its own.
+/// Two linked servers, each with its own disk and TCP port.
 fn linked() -> [World; 2] {
     [(1, 2), (2, 1)].map(|(me, other)| {
         let mut world = world_as(me, Limits::default(), 2, &Loaded::default());
@@ -167,7 +167,7 @@ fn linked() -> [World; 2] {
     })
 }
 
-/// What a server told of its people reaches the other one.
+/// Forwards one server's presence and ephemeral events to the other.
 fn pass_on(from: &mut World, to: &mut World, link: LinkId) {
     for (_, frame) in std::mem::take(&mut from.sent) {
         if matches!(*frame, Frame::Presence(_) | Frame::Words(_)) {
@@ -177,10 +177,10 @@ fn pass_on(from: &mut World, to: &mut World, link: LinkId) {
 }
 
 #[test]
-fn somebody_who_is_away_is_shown_so_on_another_server_until_he_is_back() {
+fn away_status_shows_on_other_server_until_return() {
     let [mut one, mut two] = linked();
     let ann = watch(&mut two, "ann");
-    // Both servers draw the same accounts: Cyn is here for Ann's.
+    // Both servers generate the same account IDs, so cyn uses up ann's.
     one.guest("cyn");
     let (bob, _) = one.guest("bob");
     one.open(bob, LOBBY, Mode::Watch);
@@ -190,13 +190,13 @@ fn somebody_who_is_away_is_shown_so_on_another_server_until_he_is_back() {
         two.pass_ms(1000);
         people(&two.take(ann))
     };
-    // His name is in the log, which does not reach her here.
+    // Bob's name is in the log, which is not replicated here.
     assert_eq!(say(Some("tea")), ["ann, guest away (tea)"]);
     assert_eq!(say(None), ["ann, guest"]);
 }
 
 #[test]
-fn a_server_that_dies_changes_nobodys_state_within_the_grace() {
+fn server_failure_changes_no_presence_within_grace() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ann = watch(&mut world, "ann");
@@ -212,7 +212,7 @@ fn a_server_that_dies_changes_nobodys_state_within_the_grace() {
     assert_eq!(people(&world.take(ann)), ["ann"]);
 }
 
-/// So many people are in the lobby at the other server.
+/// Puts this many users in the lobby on the other server.
 fn come_elsewhere(world: &mut World, count: u128) {
     let accounts = (1..=count).map(AccountId::new);
     let here = accounts.flat_map(|account| [(account, None), (account, Some(lobby()))]).collect();
@@ -220,7 +220,7 @@ fn come_elsewhere(world: &mut World, count: u128) {
     world.give(Input::Frame(LinkId(2), Frame::Presence(told)));
 }
 
-/// Somebody comes, or many do; after how many seconds a watcher is told.
+/// The number of seconds until a subscriber learns of these arrivals.
 fn told_after(world: &mut World, watcher: SessionId, come: impl FnOnce(&mut World)) -> u64 {
     come(world);
     let is_told = |_: &u64| {
@@ -231,7 +231,7 @@ fn told_after(world: &mut World, watcher: SessionId, come: impl FnOnce(&mut Worl
 }
 
 #[test]
-fn the_people_of_a_big_room_are_told_every_five_seconds_at_most() {
+fn large_room_updates_at_most_every_five_seconds() {
     let told = [200, 201].map(|count| {
         let mut world = with_disk(Limits::default(), 2);
         world.link(2);
@@ -243,7 +243,7 @@ fn the_people_of_a_big_room_are_told_every_five_seconds_at_most() {
 }
 
 #[test]
-fn members_who_are_not_there_count_among_the_people_of_a_big_room() {
+fn absent_members_count_toward_large_room() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
@@ -256,7 +256,7 @@ fn members_who_are_not_there_count_among_the_people_of_a_big_room() {
 }
 
 #[test]
-fn whoever_comes_to_a_server_and_not_to_a_big_room_does_not_hold_up_what_is_told_of_that() {
+fn unrelated_attach_does_not_delay_large_room_update() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ann = watch(&mut world, "ann");
@@ -271,7 +271,7 @@ fn whoever_comes_to_a_server_and_not_to_a_big_room_does_not_hold_up_what_is_told
 }
 
 #[test]
-fn a_room_that_many_watch_is_looked_at_every_five_seconds_at_most() {
+fn room_with_many_subscribers_updates_at_most_every_five_seconds() {
     let told = [200, 201].map(|watchers| {
         let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
         let (ann, welcome) = world.guest("ann");
@@ -292,7 +292,7 @@ fn a_room_that_many_watch_is_looked_at_every_five_seconds_at_most() {
 }
 
 #[test]
-fn watchers_are_told_what_has_changed_and_nothing_else() {
+fn subscribers_receive_only_what_changed() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
     let told = |world: &mut World| {
@@ -309,7 +309,7 @@ fn watchers_are_told_what_has_changed_and_nothing_else() {
 }
 
 #[test]
-fn watchers_see_who_became_op() {
+fn subscribers_see_new_moderator() {
     let mut world = with_disk(Limits::default(), 1);
     let ann = watch(&mut world, "ann");
     for nick in ["bob", "cid"] {
@@ -324,7 +324,7 @@ fn watchers_see_who_became_op() {
     assert_eq!(people(&world.take(ann)), ["ann, cid, bob"]);
 }
 
-/// Ann on two devices, and bob; all follow their accounts and have heard what there is.
+/// Ann on two devices, and bob, all following their accounts and up to date.
 fn followers(world: &mut World) -> [SessionId; 3] {
     let (ann, welcome) = world.guest("ann");
     let ids = [ann, world.again(&welcome, Vec::new()), world.guest("bob").0];
@@ -340,7 +340,7 @@ fn followers(world: &mut World) -> [SessionId; 3] {
 }
 
 #[test]
-fn a_room_that_is_muted_is_so_on_all_devices_of_the_account_and_for_nobody_else() {
+fn mute_applies_to_all_devices_of_one_account() {
     let mut world = with_disk(Limits::default(), 1);
     let [ann, other, bob] = followers(&mut world);
     let mut set = |to: Switch| {
@@ -355,7 +355,7 @@ fn a_room_that_is_muted_is_so_on_all_devices_of_the_account_and_for_nobody_else(
 }
 
 #[test]
-fn settings_are_bounded_and_a_word_can_be_seen() {
+fn settings_are_bounded_and_words_are_validated() {
     let mut world = with_disk(Limits { session_rate: 1_000_000, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     let mut set = |word: String| {
@@ -376,7 +376,7 @@ fn settings_are_bounded_and_a_word_can_be_seen() {
 }
 
 #[test]
-fn whoever_watches_a_room_hears_of_a_pin() {
+fn subscriber_is_notified_of_pin() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, bob) = (watch(&mut world, "ann"), world.guest("bob").0);
     world.open(bob, LOBBY, Mode::Watch);
@@ -387,21 +387,21 @@ fn whoever_watches_a_room_hears_of_a_pin() {
     world.say(ann, room(LOBBY), 1, "tea is at four");
     let line = Mid::at(world.now.wall_ms, 1);
     let author = world.replica.rooms().account("ann").unwrap();
-    // That bob came has been told by then, so the room is looked at for the pin alone.
+    // Bob's arrival has been sent by then, so only the pin triggers the next update.
     world.pass_ms(1000);
     ask(&mut world, ann, &Pin { room: lobby(), author, line, place: Place::Up });
     world.pass_ms(1000);
     assert_eq!(pinned(&world.take(bob)), [1]);
 }
 
-/// Which servers are up, each time that this is told.
+/// Which servers are up, in each update received.
 fn up(items: &[Arc<Item>]) -> Vec<Vec<bool>> {
     let all = |told: &Servers| told.servers.iter().map(|server| server.is_up).collect::<Vec<_>>();
     facts::<Servers>(items).iter().map(all).collect()
 }
 
 #[test]
-fn whoever_follows_his_account_is_told_which_servers_are_up() {
+fn follower_receives_server_list() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (ann, _) = world.guest("ann");
@@ -409,7 +409,7 @@ fn whoever_follows_his_account_is_told_which_servers_are_up() {
 }
 
 #[test]
-fn whoever_follows_his_account_is_told_when_a_server_goes() {
+fn follower_is_notified_of_server_failure() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let [ann, ..] = followers(&mut world);
@@ -419,7 +419,7 @@ fn whoever_follows_his_account_is_told_when_a_server_goes() {
 }
 
 #[test]
-fn whoever_attaches_is_told_where_all_servers_listen_over_tcp_if_his_program_can_read_it() {
+fn attach_sends_tcp_addresses_to_capable_clients() {
     let [mut one, mut two] = linked();
     pass_on(&mut one, &mut two, LinkId(1));
     let mut told = |minor| {

@@ -1,4 +1,4 @@
-//! Pinned lines, by what those who ask are told.
+//! Pinned messages, checked by the responses to requests.
 
 use super::world::*;
 use crate::chat::features::Role;
@@ -11,7 +11,7 @@ use crate::types::time::Key;
 use crate::wire::session::{Asked, Level, Mode, Request, Send};
 
 const LOBBY: &str = "lobby";
-/// By the clock of who said the lines.
+/// The time of the messages, by their sender's clock.
 const SAID_MS: u64 = WALL_MS;
 
 fn pin(author: AccountId, line: u128, place: Place) -> impl FnOnce(u64) -> Request {
@@ -23,12 +23,12 @@ fn pins() -> impl FnOnce(u64) -> Request {
     |n| asked(n, &Pins { room: RoomId::public(LOBBY) })
 }
 
-/// What somebody is told besides what proves how far he is.
+/// The first item received other than a token.
 fn answer(told: &[String]) -> Option<&str> {
     told.iter().map(String::as_str).find(|line| *line != "token")
 }
 
-/// Ann, who founded the lobby and said some lines in it, and bob, who joined it.
+/// Ann founded the lobby and sent some messages, and bob joined it.
 fn lobby(lines: u128) -> (World, (SessionId, AccountId), SessionId) {
     lobby_with(Limits::default(), lines)
 }
@@ -48,7 +48,7 @@ fn lobby_with(limits: Limits, lines: u128) -> (World, (SessionId, AccountId), Se
 }
 
 #[test]
-fn a_line_is_pinned_by_an_op_and_shown_to_whoever_asks_until_it_is_taken_down() {
+fn pinned_message_is_listed_until_unpinned() {
     let (mut world, (ann, author), bob) = lobby(3);
     assert_eq!(answer(&world.asks(ann, pin(author, 2, Place::Up))), Some("#6 done"));
     assert_eq!(answer(&world.asks(bob, pins())), Some("#7 page ann: line 2"));
@@ -59,7 +59,7 @@ fn a_line_is_pinned_by_an_op_and_shown_to_whoever_asks_until_it_is_taken_down() 
 }
 
 #[test]
-fn what_is_pinned_again_changes_nothing() {
+fn pinning_again_writes_nothing() {
     let (mut world, (ann, author), _) = lobby(1);
     world.asks(ann, pin(author, 1, Place::Up));
     let written = world.written.len();
@@ -68,7 +68,7 @@ fn what_is_pinned_again_changes_nothing() {
 }
 
 #[test]
-fn a_line_that_is_not_there_is_not_pinned() {
+fn missing_message_cannot_be_pinned() {
     let (mut world, (ann, author), _) = lobby(1);
     let written = world.written.len();
     let why = "Unknown: that message is not in lobby, or has expired; pin one from its history";
@@ -79,10 +79,10 @@ fn a_line_that_is_not_there_is_not_pinned() {
 }
 
 #[test]
-fn a_pin_under_a_wrong_author_comes_down_under_the_right_one() {
+fn pin_with_wrong_author_can_be_unpinned() {
     let (mut world, (ann, author), _) = lobby(1);
     let (room, line) = (RoomId::public(LOBBY), Mid::at(SAID_MS, 1).bits());
-    // As an older server wrote it, which does not look for the line.
+    // As written by an older server, which does not look up the message.
     let value = postcard::to_allocvec(&(AccountId::new(77), Place::Up)).unwrap();
     let up = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
     world.replica.chat.rooms.write_for_tests(RegisterKey::Feature(KEPT, room, line), up);
@@ -93,7 +93,7 @@ fn a_pin_under_a_wrong_author_comes_down_under_the_right_one() {
 }
 
 #[test]
-fn what_two_devices_ask_under_one_name_while_the_disk_is_read_is_written_once() {
+fn same_change_from_two_devices_during_lookup_is_written_once() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     world.open(ann, LOBBY, Mode::Join);
@@ -113,7 +113,7 @@ fn what_two_devices_ask_under_one_name_while_the_disk_is_read_is_written_once() 
 }
 
 #[test]
-fn a_change_that_is_repeated_after_a_server_died_undoes_nothing() {
+fn retried_pin_undoes_nothing() {
     let (mut world, (ann, author), bob) = lobby(1);
     let op =
         Role { request: world.request(), room: LOBBY.into(), nick: "bob".into(), rank: Rank::Op };
@@ -129,7 +129,7 @@ fn a_change_that_is_repeated_after_a_server_died_undoes_nothing() {
 }
 
 #[test]
-fn only_ops_pin_and_no_more_than_people_can_look_at() {
+fn only_moderators_pin_and_pins_are_bounded() {
     let (mut world, (ann, author), bob) = lobby(PINS_MAX as u128);
     let refused = world.asks(bob, pin(author, 1, Place::Up));
     assert_eq!(refused, ["#28 Forbidden: only moderators of lobby can do that"]);
@@ -148,7 +148,7 @@ fn only_ops_pin_and_no_more_than_people_can_look_at() {
 }
 
 #[test]
-fn no_more_lines_were_ever_pinned_than_are_kept_of_a_room() {
+fn stored_pins_per_room_are_bounded() {
     let (mut world, (ann, author), _) = lobby(2);
     let value = postcard::to_allocvec(&(author, Place::Down)).unwrap();
     let down = Register::Feature { key: Key::MIN, merge: Merge::Last, value, by: author };
@@ -166,8 +166,8 @@ fn no_more_lines_were_ever_pinned_than_are_kept_of_a_room() {
 }
 
 #[test]
-fn pins_cost_as_many_entries_as_were_ever_pinned() {
-    // Ten entries a second, and one of grace.
+fn listing_pins_costs_all_stored_entries() {
+    // Ten entries a second, plus one of slack.
     let limits = Limits { list_rate: 10, ..Limits::default() };
     let (mut world, (ann, author), bob) = lobby_with(limits, 4);
     for line in 1..=4 {
@@ -181,7 +181,7 @@ fn pins_cost_as_many_entries_as_were_ever_pinned() {
 }
 
 #[test]
-fn a_request_of_a_newer_program_is_refused_and_the_session_goes_on() {
+fn unknown_request_is_refused_and_session_continues() {
     let (mut world, (ann, _), _) = lobby(0);
     let newer = |n| {
         let (request, mid) = (RequestId(n), Mid::at(WALL_MS, n.into()));

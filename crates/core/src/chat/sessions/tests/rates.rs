@@ -1,4 +1,4 @@
-//! How much may be asked, by sessions and accounts, in rooms, and by whoever has not said who he is.
+//! Rate limits for sessions, accounts, rooms and unattached clients.
 
 use super::world::*;
 use crate::chat::features::{ListRooms, Nick, Open};
@@ -10,7 +10,7 @@ use crate::types::id::{AccountId, Mid, RequestId};
 use crate::wire::session::{Code, Item, Level, Mode, Plain, Refused, Request, Send};
 
 #[test]
-fn repeats_of_a_message_take_out_of_the_rate() {
+fn message_retries_are_rate_limited() {
     let limits = Limits { session_rate: 10, ..Limits::default() };
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
@@ -24,7 +24,7 @@ fn repeats_of_a_message_take_out_of_the_rate() {
 }
 
 #[test]
-fn every_kind_of_request_takes_out_of_one_bucket() {
+fn all_request_kinds_share_one_bucket() {
     let mut world = world(Limits { session_rate: 100, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     let asks: [fn(RequestId, usize) -> Request; 4] = [
@@ -50,7 +50,7 @@ fn every_kind_of_request_takes_out_of_one_bucket() {
 }
 
 #[test]
-fn a_room_can_be_made_at_the_lowest_rate_and_is_paid_for_afterwards() {
+fn room_creation_succeeds_at_lowest_rate_and_is_charged_afterwards() {
     let mut world = world(Limits { session_rate: 1, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     world.pass_ms(10_000);
@@ -63,7 +63,7 @@ fn a_room_can_be_made_at_the_lowest_rate_and_is_paid_for_afterwards() {
 }
 
 #[test]
-fn whoever_is_refused_as_busy_is_told_when_to_come_again() {
+fn busy_refusal_gives_retry_delay() {
     let mut world = world(Limits { unsaved_bytes: 3000, ..Limits::default() });
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     world.fsync = Fsync::WhenToldTo;
@@ -93,7 +93,7 @@ fn whoever_is_refused_as_busy_is_told_when_to_come_again() {
 }
 
 #[test]
-fn who_has_not_attached_may_not_ask_for_ever() {
+fn unattached_client_is_rate_limited() {
     let mut world = world(Limits { session_rate: 100, ..Limits::default() });
     let nobody = world.session();
     for _ in 0..50 {
@@ -104,7 +104,7 @@ fn who_has_not_attached_may_not_ask_for_ever() {
 }
 
 #[test]
-fn a_session_may_send_its_500_messages_a_second() {
+fn session_can_send_500_messages_a_second() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     for n in 0..2000 {
@@ -115,7 +115,7 @@ fn a_session_may_send_its_500_messages_a_second() {
 }
 
 #[test]
-fn rates_of_rooms_are_kept_while_they_hold_somebody_back() {
+fn room_buckets_are_kept_while_not_full() {
     let mut world = with_disk(Limits { room_rate: 1, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     for mid in 1..=2 {
@@ -134,7 +134,7 @@ fn rates_of_rooms_are_kept_while_they_hold_somebody_back() {
 }
 
 #[test]
-fn an_account_has_one_rate_on_however_many_connections() {
+fn account_has_one_rate_across_connections() {
     let mut world = world(Limits { session_rate: 10, ..Limits::default() });
     let (ann, welcome) = world.guest("ann");
     let (bob, _) = world.guest("bob");
@@ -148,7 +148,7 @@ fn an_account_has_one_rate_on_however_many_connections() {
         said += 1;
         assert!(said < 30, "nobody holds it to its rate");
     }
-    // Neither another connection nor a new one has more; somebody else has his own.
+    // Neither a second nor a new connection gets more, but another account has its own bucket.
     let second = world.again(&welcome, Vec::new());
     world.take(second);
     assert!(busy(&mut world, second, 2000));
@@ -163,7 +163,7 @@ fn an_account_has_one_rate_on_however_many_connections() {
 }
 
 #[test]
-fn rates_of_accounts_that_are_silent_are_forgotten_at_the_bound() {
+fn idle_account_buckets_are_dropped_at_limit() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     let rates = &mut world.replica.chat.sessions.rates.accounts;
@@ -175,7 +175,7 @@ fn rates_of_accounts_that_are_silent_are_forgotten_at_the_bound() {
 }
 
 #[test]
-fn whoever_does_not_say_who_he_is_and_asks_nothing_for_ten_seconds_is_sent_away() {
+fn unattached_session_is_closed_after_ten_idle_seconds() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     let (silent, asking) = (world.session(), world.session());
@@ -186,7 +186,7 @@ fn whoever_does_not_say_who_he_is_and_asks_nothing_for_ten_seconds_is_sent_away(
     let told = world.take(silent);
     assert_eq!(refused(&told), [(RequestId(0), Code::Protocol)]);
     assert_eq!(world.closed, [silent]);
-    // Ten seconds after the last word.
+    // Ten seconds after the last request.
     world.pass_ms(9998);
     assert_eq!(world.closed, [silent]);
     world.pass_ms(1);
@@ -198,7 +198,7 @@ fn whoever_does_not_say_who_he_is_and_asks_nothing_for_ten_seconds_is_sent_away(
 }
 
 #[test]
-fn whoever_has_the_disk_verified_may_wait_for_that_without_an_account() {
+fn unattached_session_may_wait_for_verification() {
     let mut world = world(Limits::default());
     world.guest("ann");
     let (waiting, silent) = (world.session(), world.session());

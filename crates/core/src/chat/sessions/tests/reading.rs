@@ -1,4 +1,4 @@
-//! What people have read: which marks count, how long they are held, and what it costs to be told what is new.
+//! Read markers: which count, how long they are buffered, and the cost of unread counts.
 
 use std::sync::Arc;
 
@@ -20,7 +20,7 @@ use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, Word, Words};
 use crate::wire::session::{Code, Mode, Request, Target};
 
-/// Ann says something in the lobby; where that line stands.
+/// Ann sends a message to the lobby. Returns its key.
 fn said(world: &mut World, ann: SessionId) -> Key {
     world.say(ann, room("lobby"), 1, "hello");
     let line = world.written.iter().rfind(|event| event.identity().is_some()).unwrap();
@@ -32,19 +32,19 @@ fn marks(world: &mut World, id: SessionId, line: Key) {
     world.ask(id, Request::from(Mark { request, shown }));
 }
 
-/// What an account has read of the lobby, as far as it is known here.
+/// What an account has read in the lobby, as far as this server knows.
 fn seen(world: &World, account: AccountId) -> Vector {
     let chat = &world.replica.chat;
     chat.marks.seen(&chat.rooms, (account, RoomId::public("lobby"))).read()
 }
 
-/// How often it was written what somebody has read, here or elsewhere.
+/// How many read markers were written, here or elsewhere.
 fn written(world: &World) -> usize {
     let is_mark = |event: &&Arc<Event>| matches!(event.body(), Some(Body::Mark(_)));
     world.written.iter().filter(is_mark).count()
 }
 
-/// The other server says that somebody has read something of so many logs.
+/// The other server broadcasts a read marker that covers this many logs.
 fn hears(world: &mut World, account: AccountId, logs: u128) {
     hears_of(world, (account, RoomId::public("lobby")), logs);
 }
@@ -58,7 +58,7 @@ fn hears_of(world: &mut World, (account, room): (AccountId, RoomId), logs: u128)
 }
 
 #[test]
-fn only_a_member_marks_a_room_and_only_lines_that_are_there() {
+fn only_members_mark_and_only_known_entries() {
     let (mut world, ann, (bob, _)) = lobby();
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Watch);
@@ -71,7 +71,7 @@ fn only_a_member_marks_a_room_and_only_lines_that_are_there() {
 }
 
 #[test]
-fn what_was_read_counts_while_it_is_written_and_is_not_held_once_it_is() {
+fn marker_counts_during_write_and_is_dropped_after() {
     let (mut world, ann, (bob, welcome)) = lobby();
     let line = said(&mut world, ann);
     world.writes_marks_after(60_000);
@@ -86,7 +86,7 @@ fn what_was_read_counts_while_it_is_written_and_is_not_held_once_it_is() {
 }
 
 #[test]
-fn what_another_server_has_told_is_written_here_if_no_server_did_so() {
+fn remote_marker_is_written_if_no_server_did() {
     let (mut world, _, (_, bob)) = lobby();
     world.writes_marks_after(60_000);
     hears(&mut world, bob.account, 1);
@@ -98,7 +98,7 @@ fn what_another_server_has_told_is_written_here_if_no_server_did_so() {
 }
 
 #[test]
-fn what_another_server_has_told_is_written_before_this_one_goes_for_all_may_go_at_once() {
+fn remote_markers_are_flushed_at_shutdown() {
     let (mut world, _, (_, bob)) = lobby();
     hears(&mut world, bob.account, 1);
     world.give(Input::Stop);
@@ -106,10 +106,10 @@ fn what_another_server_has_told_is_written_before_this_one_goes_for_all_may_go_a
 }
 
 #[test]
-fn what_was_read_since_another_server_wrote_waits_as_long_again() {
+fn reading_after_peers_write_restarts_delay() {
     let (mut world, ..) = lobby();
     world.writes_marks_after(4000);
-    // Whoever writes at the other server is always this one.
+    // The other server's events always have this author.
     hears_of(&mut world, (AccountId::new(5), RoomId::public("tea")), 2);
     world.pass_ms(3000);
     let seen = [(Log::of(Origin::new(1)), 1)].into_iter().collect();
@@ -124,7 +124,7 @@ fn what_was_read_since_another_server_wrote_waits_as_long_again() {
 }
 
 #[test]
-fn a_mark_of_more_logs_than_the_last_lines_of_a_room_can_be_of_is_none() {
+fn marker_with_too_many_logs_is_ignored() {
     let (mut world, _, (_, bob)) = lobby();
     hears(&mut world, bob.account, 257);
     assert_eq!(seen(&world, bob.account).len(), 0);
@@ -133,8 +133,8 @@ fn a_mark_of_more_logs_than_the_last_lines_of_a_room_can_be_of_is_none() {
 }
 
 #[test]
-fn whoever_asks_what_is_new_pays_for_each_of_his_rooms_and_conversations() {
-    // Ten entries a second, and one of grace.
+fn follow_is_charged_per_conversation() {
+    // Ten entries a second, plus one of slack.
     let mut world = with_disk(Limits { list_rate: 10, ..Limits::default() }, 1);
     let ((ann, _), _) = (world.guest("ann"), world.guest("bob"));
     world.open(ann, "tea", Mode::Join);
@@ -149,7 +149,7 @@ fn whoever_asks_what_is_new_pays_for_each_of_his_rooms_and_conversations() {
 }
 
 #[test]
-fn whoever_has_a_room_that_cannot_be_read_is_told_of_it_all_the_same() {
+fn room_is_listed_despite_read_failure() {
     let (mut world, ann, (_, bob)) = lobby();
     said(&mut world, ann);
     let mut world = with_disk_of(1, &world);

@@ -1,4 +1,4 @@
-//! What rooms do not keep: when floors are set, by whom, and when what is below them is erased.
+//! Retention: when cutoffs are set, by which server, and when older messages are erased.
 
 use super::world::*;
 use crate::chat::features::{Keep, ListRooms, Open};
@@ -21,7 +21,7 @@ fn keep(world: &mut World, id: SessionId, age_ms: u64, messages: u64) {
     world.take(id);
 }
 
-/// Floors that were set, in milliseconds since the beginning.
+/// The cutoffs that were set, in milliseconds since the start.
 fn floors(world: &World) -> Vec<i64> {
     let ms = |event: &std::sync::Arc<Event>| match event.body() {
         Some(Body::Floor(floor)) => Some(floor.ms.cast_signed() - WALL_MS.cast_signed()),
@@ -30,13 +30,13 @@ fn floors(world: &World) -> Vec<i64> {
     world.written.iter().filter_map(ms).collect()
 }
 
-/// The only thing the disk was asked.
+/// The only pending disk query.
 fn asked(world: &World) -> Query {
     assert_eq!(world.reads.len(), 1);
     world.reads[0].1.clone()
 }
 
-/// A count that is over: from the second millisecond on everything stays.
+/// A finished count that retains everything from the second millisecond on.
 fn counted(keep: u64) -> Count {
     let newest = [(WALL_MS + 1, keep)].into();
     Count { newest, found: keep, is_over: true, ..Count::begin(keep, 2000) }
@@ -57,7 +57,7 @@ fn lobby(servers: usize) -> (World, SessionId) {
 }
 
 #[test]
-fn messages_older_than_their_room_keeps_are_hidden_and_then_erased() {
+fn expired_messages_are_hidden_then_erased() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 2 * HOUR_MS, 0);
     world.say(ann, room("lobby"), 1, "old");
@@ -85,7 +85,7 @@ fn messages_older_than_their_room_keeps_are_hidden_and_then_erased() {
 }
 
 #[test]
-fn a_message_repeated_below_the_floor_of_its_room_is_refused_and_nothing_is_written() {
+fn retry_before_cutoff_is_refused_without_writing() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 2 * HOUR_MS, 0);
     world.say(ann, room("lobby"), 1, "old");
@@ -99,7 +99,7 @@ fn a_message_repeated_below_the_floor_of_its_room_is_refused_and_nothing_is_writ
         world.ask(id, Request::Send(Send { request, to, mid, text, level: Level::Stored }));
         (request, world.take(id))
     };
-    // Erased or not yet, known in memory or forgotten, by its writer or at a new session of his.
+    // The same whether or not it is erased or cached, and from the same or a new session.
     let (request, told) = repeat(&mut world, ann, Mid::at(WALL_MS, 1), "old");
     assert_eq!(refused(&told), [(request, Code::Expired)]);
     world.pass_ms(2000);
@@ -109,13 +109,13 @@ fn a_message_repeated_below_the_floor_of_its_room_is_refused_and_nothing_is_writ
         assert_eq!(refused(&told), [(request, Code::Expired)], "{mid}");
     }
     assert_eq!((world.written.len(), messages(&world)), (written, 0));
-    // A millisecond above the floor is above it.
+    // One millisecond after the cutoff is accepted.
     let (_, told) = repeat(&mut world, ann, Mid::at(WALL_MS + 1, 4), "newer");
     assert_eq!((refused(&told), messages(&world)), (vec![], 1));
 }
 
 #[test]
-fn a_room_that_keeps_a_number_lets_a_sixteenth_more_gather() {
+fn message_limit_allows_a_sixteenth_of_slack() {
     let gone = |said: u64| {
         let (mut world, ann) = lobby(1);
         keep(&mut world, ann, 0, 32);
@@ -133,7 +133,7 @@ fn a_room_that_keeps_a_number_lets_a_sixteenth_more_gather() {
 }
 
 #[test]
-fn a_room_that_keeps_everything_has_no_floor() {
+fn room_that_keeps_everything_has_no_cutoff() {
     let (mut world, ann) = lobby(1);
     for n in 1..50 {
         world.pass_ms(10);
@@ -141,7 +141,7 @@ fn a_room_that_keeps_everything_has_no_floor() {
     }
     world.pass_ms(5 * HOUR_MS);
     assert_eq!((floors(&world), messages(&world)), (vec![], 49));
-    // Nor is anything read or set for rooms after one of these.
+    // Nor is anything read or set for the rooms after such a room.
     keep(&mut world, ann, 0, 10);
     world.pass_ms(HOUR_MS + 2000);
     assert_eq!((floors(&world).len(), messages(&world)), (1, 10));
@@ -150,19 +150,19 @@ fn a_room_that_keeps_everything_has_no_floor() {
 }
 
 #[test]
-fn a_floor_moves_when_a_good_part_of_the_age_has_passed() {
+fn cutoff_advances_in_fractions_of_age() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 64 * 2 * HOUR_MS, 0);
     world.say(ann, room("lobby"), 1, "x");
     world.give(Input::SessionDown(ann));
     world.pass_ms((64 * 2 + 8) * HOUR_MS);
-    // Above the first by more than two hours, each time: every third hour.
+    // Each must exceed the last by more than two hours, so one is set every third hour.
     let hours: Vec<i64> = floors(&world).iter().map(|ms| ms / HOUR).collect();
     assert!(hours.len() > 40 && hours.windows(2).all(|two| two[1] - two[0] == 3), "{hours:?}");
 }
 
 #[test]
-fn nothing_that_is_being_said_now_is_below_a_floor() {
+fn cutoff_never_covers_messages_being_sent() {
     let (mut world, ann) = lobby(1);
     keep(&mut world, ann, 1, 0);
     world.say(ann, room("lobby"), 1, "x");
@@ -171,10 +171,10 @@ fn nothing_that_is_being_said_now_is_below_a_floor() {
 }
 
 #[test]
-fn what_is_below_a_floor_is_erased_when_the_floor_is_on_a_majority_of_disks() {
+fn erasing_waits_until_cutoff_is_replicated() {
     let (mut world, ann) = lobby(3);
     world.say(ann, room("lobby"), 1, "x");
-    // The lobby's floor is another server's to set: this one hears of it as of its own.
+    // Another server is responsible for the lobby's cutoff, so write it here as if received.
     let nobody = (
         RoomId::public("lobby"),
         crate::types::id::AccountId::new(0),
@@ -195,7 +195,7 @@ fn what_is_below_a_floor_is_erased_when_the_floor_is_on_a_majority_of_disks() {
     assert!(next.is_some());
 }
 
-/// Forty rooms that keep so much, with so many messages each.
+/// Forty rooms with this policy, each holding this many messages.
 fn rooms_that_keep(age_ms: u64, messages: u64, held: u64) -> Loaded {
     let rooms = (1..=40).map(RoomId::new);
     let key = Key { hlc: Hlc::default(), origin: Origin::new(1), seq: 1 };
@@ -210,7 +210,8 @@ fn rooms_that_keep(age_ms: u64, messages: u64, held: u64) -> Loaded {
     }
 }
 
-/// Forty rooms that keep a second, as server `me` of three with links to some others.
+/// The cutoffs that server `me` of three sets for forty rooms with one-second retention, given
+/// these links.
 fn sets(me: u8, links: &[u8], change: fn(&mut World)) -> Vec<RoomId> {
     let loaded = rooms_that_keep(1000, 0, 1);
     let mut world = world_as(me, Limits::default(), 3, &loaded);
@@ -226,7 +227,7 @@ fn sets(me: u8, links: &[u8], change: fn(&mut World)) -> Vec<RoomId> {
 }
 
 #[test]
-fn the_floor_of_a_room_is_set_by_one_of_the_servers_that_are_linked() {
+fn each_cutoff_is_set_by_one_linked_server() {
     let all: Vec<RoomId> = (1..=40).map(RoomId::new).collect();
     let joined = |sets: &[Vec<RoomId>]| {
         assert!(sets.iter().all(|rooms| rooms.len() >= 5), "each has a share: {sets:?}");
@@ -244,7 +245,7 @@ fn the_floor_of_a_room_is_set_by_one_of_the_servers_that_are_linked() {
 }
 
 #[test]
-fn a_server_that_takes_no_writes_sets_no_floor() {
+fn unwritable_server_sets_no_cutoff() {
     let fenced = |world: &mut World| {
         for n in [2, 3] {
             let sent_micros = world.now.time.as_micros();
@@ -268,7 +269,7 @@ fn a_server_that_takes_no_writes_sets_no_floor() {
 }
 
 #[test]
-fn a_server_that_takes_no_writes_any_more_when_its_disk_answers_sets_no_floor() {
+fn server_that_becomes_unwritable_during_count_sets_no_cutoff() {
     let set = |meanwhile: fn(&mut World)| {
         let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
         world.pass_ms(HOUR_MS + 1000);
@@ -285,7 +286,7 @@ fn a_server_that_takes_no_writes_any_more_when_its_disk_answers_sets_no_floor() 
 }
 
 #[test]
-fn register_writes_that_lost_are_erased_bit_by_bit_every_hour() {
+fn superseded_writes_are_compacted_incrementally_each_hour() {
     let (mut world, ann) = lobby(1);
     world.take(ann);
     world.pass_ms(HOUR_MS - 10);
@@ -303,7 +304,7 @@ fn register_writes_that_lost_are_erased_bit_by_bit_every_hour() {
     world.persist_all();
     assert_eq!(tidies(&mut world, HOUR_MS), [None], "once more, since that one is over");
     world.persist_all();
-    // One that is not over goes on where it is; the next hour begins no other.
+    // An unfinished compaction continues, and the next hour starts no second one.
     assert_eq!(tidies(&mut world, HOUR_MS), [None]);
     let (token, _) = world.writes.pop_front().unwrap();
     let last = Key { hlc: Hlc::at_ms(5), origin: Origin::new(1), seq: 7 };
@@ -315,7 +316,7 @@ fn register_writes_that_lost_are_erased_bit_by_bit_every_hour() {
 }
 
 #[test]
-fn a_room_is_counted_piece_by_piece_before_the_next() {
+fn room_is_counted_in_steps_before_the_next() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
     let Query::Count { room, count } = asked(&world) else { panic!("no count") };
@@ -331,7 +332,7 @@ fn a_room_is_counted_piece_by_piece_before_the_next() {
 }
 
 #[test]
-fn a_room_is_counted_anew_when_a_message_moved_meanwhile() {
+fn room_is_recounted_if_message_moved() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
     world.replica.chat.retaining.moved = true;
@@ -342,7 +343,7 @@ fn a_room_is_counted_anew_when_a_message_moved_meanwhile() {
 }
 
 #[test]
-fn a_room_that_is_to_keep_more_meanwhile_gets_no_floor() {
+fn policy_change_during_count_sets_no_cutoff() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
     world.read_done(Rows::Counted(counted(31)));
@@ -350,7 +351,7 @@ fn a_room_that_is_to_keep_more_meanwhile_gets_no_floor() {
 }
 
 #[test]
-fn a_room_whose_floor_cannot_be_read_is_told_of_and_the_others_go_on() {
+fn count_failure_is_logged_and_other_rooms_continue() {
     let mut world = world_of(Limits::default(), 1, &rooms_that_keep(0, 32, 100));
     world.pass_ms(HOUR_MS + 1000);
     assert_eq!(world.reads.len(), 1);
@@ -361,7 +362,7 @@ fn a_room_whose_floor_cannot_be_read_is_told_of_and_the_others_go_on() {
 }
 
 #[test]
-fn the_list_of_rooms_tells_how_long_a_room_keeps_its_messages() {
+fn directory_shows_retention_policy() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);

@@ -1,4 +1,4 @@
-//! Rooms and who may what in them: each rule by all that everybody is told.
+//! The basic room operations and permissions, checked by everything that each user receives.
 
 use super::lines::NOBODY;
 use super::world::*;
@@ -67,12 +67,12 @@ fn lobby() -> (World, SessionId, SessionId) {
 }
 
 #[test]
-fn a_room_is_founded_by_who_joins_it_first_and_shows_what_happens() {
+fn first_join_founds_room_and_delivers_events() {
     let (mut world, ann, bob) = lobby();
     world.say(bob, room("LOBBY"), 1, "hello");
     assert_eq!(world.heard(bob), ["bob: hello", "#3 replicated on 1"]);
     assert_eq!(world.heard(ann), ["bob: hello"]);
-    // Again is not once more: the room is as it was.
+    // Joining again changes nothing.
     assert_eq!(
         world.asks(bob, open("lobby", 2, Mode::Join)),
         ["#4 open Lobby: bob: hello", "token"]
@@ -88,7 +88,7 @@ fn a_room_is_founded_by_who_joins_it_first_and_shows_what_happens() {
 }
 
 #[test]
-fn whoever_leaves_is_shown_no_more_and_whoever_closes_stays_a_member() {
+fn leaving_ends_membership_and_closing_does_not() {
     let (mut world, ann, bob) = lobby();
     assert_eq!(world.asks(bob, close(CloseMode::Keep)), ["#3 done"]);
     world.say(ann, room("lobby"), 1, "hello");
@@ -106,7 +106,7 @@ fn whoever_leaves_is_shown_no_more_and_whoever_closes_stays_a_member() {
 }
 
 #[test]
-fn whoever_leaves_with_one_session_is_out_with_all() {
+fn leaving_in_one_session_closes_all() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -118,7 +118,7 @@ fn whoever_leaves_with_one_session_is_out_with_all() {
 }
 
 #[test]
-fn only_ops_kick_and_set_roles_and_policies() {
+fn only_moderators_kick_and_set_roles_and_policies() {
     let (mut world, ann, bob) = lobby();
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Join);
@@ -150,7 +150,7 @@ fn only_ops_kick_and_set_roles_and_policies() {
 }
 
 #[test]
-fn whoever_was_put_out_does_nothing_in_the_room_until_he_joins_again() {
+fn kicked_user_can_do_nothing_until_rejoining() {
     let (mut world, ann, bob) = lobby();
     assert_eq!(world.asks(ann, kick("bob")), ["ann kicks bob: enough", "#3 done"]);
     world.take(bob);
@@ -165,7 +165,7 @@ fn whoever_was_put_out_does_nothing_in_the_room_until_he_joins_again() {
 }
 
 #[test]
-fn whoever_only_watches_can_be_put_out() {
+fn watcher_can_be_kicked() {
     let (mut world, ann, _) = lobby();
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Watch);
@@ -174,7 +174,7 @@ fn whoever_only_watches_can_be_put_out() {
 }
 
 #[test]
-fn a_topic_is_set_by_anybody_who_was_not_put_out_and_is_bounded() {
+fn topic_is_bounded_and_set_by_anyone_not_kicked() {
     let (mut world, ann, bob) = lobby();
     let set = ["bob sets the topic: tea", "#3 topic of Lobby: tea"];
     assert_eq!(world.asks(bob, topic("LOBBY", Some("tea"))), set);
@@ -191,7 +191,7 @@ fn a_topic_is_set_by_anybody_who_was_not_put_out_and_is_bounded() {
 }
 
 #[test]
-fn a_name_has_one_holder_and_is_told_to_who_shares_a_room() {
+fn nick_is_unique_and_change_is_shown_to_neighbours() {
     let (mut world, ann, bob) = lobby();
     let (eve, _) = world.guest("eve");
     let taken = "#3 Conflict: \"ANN\" is taken; choose another nick";
@@ -207,7 +207,7 @@ fn a_name_has_one_holder_and_is_told_to_who_shares_a_room() {
 }
 
 #[test]
-fn who_asks_for_a_taken_name_at_the_door_gets_it_with_a_suffix() {
+fn taken_nick_in_attach_gets_suffix() {
     let mut world = with_disk(Limits::default(), 1);
     world.guest("ann");
     let (_, welcome) = world.guest("ann");
@@ -215,7 +215,7 @@ fn who_asks_for_a_taken_name_at_the_door_gets_it_with_a_suffix() {
 }
 
 #[test]
-fn a_policy_is_bounded_and_told() {
+fn retention_policy_is_bounded_and_announced() {
     let (mut world, ann, bob) = lobby();
     let some = Retention { age_ms: 0, messages: 1_000_000 };
     let told = "ann keeps Retention { age_ms: 0, messages: 1000000 }";
@@ -241,7 +241,7 @@ fn rooms_open_in_a_session_are_bounded() {
 }
 
 #[test]
-fn whoever_is_put_out_says_nothing_more_though_the_kick_is_not_on_the_disk_yet() {
+fn kick_applies_before_it_is_persisted() {
     let (mut world, ann, bob) = lobby();
     world.fsync = Fsync::WhenToldTo;
     world.asks(ann, kick("bob"));
@@ -251,7 +251,7 @@ fn whoever_is_put_out_says_nothing_more_though_the_kick_is_not_on_the_disk_yet()
     world.persist_all();
     assert_eq!(world.heard(bob), ["ann kicks bob: enough", "out of Lobby: ann, enough"]);
     world.heard(ann);
-    // Whoever joins again speaks at once.
+    // A user who rejoins can post immediately.
     world.ask(bob, open("lobby", 0, Mode::Join)(5));
     world.say(bob, room("lobby"), 2, "sorry");
     world.persist_all();
@@ -260,7 +260,7 @@ fn whoever_is_put_out_says_nothing_more_though_the_kick_is_not_on_the_disk_yet()
 }
 
 #[test]
-fn conversations_are_bounded_in_all_and_for_whoever_begins_them() {
+fn direct_conversations_are_bounded_in_total_and_per_initiator() {
     let limits = Limits { conversations: 3, conversations_each: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let [ann, bob, cid] = ["ann", "bob", "cid"].map(|nick| world.guest(nick).0);
@@ -293,13 +293,13 @@ fn conversations_are_bounded_in_all_and_for_whoever_begins_them() {
 }
 
 #[test]
-fn a_kick_on_its_way_to_the_disk_is_not_over_when_an_older_one_is_there() {
+fn persisting_older_kick_does_not_clear_pending_one() {
     let (mut world, ann, bob) = lobby();
     world.asks(ann, role("bob", Rank::Op));
     let ((eve, _), (dan, _)) = (world.guest("eve"), world.guest("dan"));
     world.asks(eve, open("lobby", 0, Mode::Watch));
     world.fsync = Fsync::WhenToldTo;
-    // While this is written, eve is put out and joins: both are in the next write.
+    // During this write eve is kicked and rejoins, so both are in the next write.
     world.say(dan, room("elsewhere"), 1, "wait");
     world.asks(ann, kick("eve"));
     world.asks(eve, open("lobby", 0, Mode::Join));
@@ -308,7 +308,7 @@ fn a_kick_on_its_way_to_the_disk_is_not_over_when_an_older_one_is_there() {
         world.turn();
     };
     step(&mut world);
-    // And while that is written, she is put out again.
+    // During that write she is kicked again.
     world.asks(bob, kick("eve"));
     step(&mut world);
     world.take(eve);
@@ -325,7 +325,7 @@ fn a_kick_on_its_way_to_the_disk_is_not_over_when_an_older_one_is_there() {
 }
 
 #[test]
-fn whoever_is_put_out_does_not_turn_it_into_his_own_going() {
+fn kick_cannot_be_turned_into_leave() {
     let (mut world, ann, bob) = lobby();
     world.fsync = Fsync::WhenToldTo;
     world.asks(ann, kick("bob"));
@@ -337,7 +337,7 @@ fn whoever_is_put_out_does_not_turn_it_into_his_own_going() {
 }
 
 #[test]
-fn a_session_says_who_it_is_once_and_first() {
+fn attach_must_come_first_and_only_once() {
     let mut world = with_disk(Limits::default(), 1);
     let nobody = world.session();
     let said = world.asks(nobody, who);
@@ -352,7 +352,7 @@ fn a_session_says_who_it_is_once_and_first() {
 }
 
 #[test]
-fn nothing_but_a_way_in_is_asked_by_number_before_the_attach() {
+fn only_sign_in_features_are_allowed_before_attach() {
     let mut world = with_disk(Limits::default(), 1);
     let nobody = world.session();
     let who = |n| {
@@ -364,7 +364,7 @@ fn nothing_but_a_way_in_is_asked_by_number_before_the_attach() {
 }
 
 #[test]
-fn a_request_that_its_feature_cannot_read_ends_the_session() {
+fn undecodable_request_ends_session() {
     let (mut world, ann, _) = lobby();
     let said = world.asks(ann, |_| Request::Topic(Raw(vec![7, 9])));
     assert_eq!(said, ["Protocol: the body of a frame of kind 6 does not parse"]);
@@ -372,13 +372,13 @@ fn a_request_that_its_feature_cannot_read_ends_the_session() {
 }
 
 #[test]
-fn whoever_goes_by_his_own_will_is_gone_at_once() {
+fn detach_ends_presence_immediately() {
     let (mut world, ann, bob) = lobby();
     world.asks(bob, |n| Request::Detach(Plain { request: RequestId(n) }));
     assert_eq!(world.closed, [bob]);
     assert_eq!(world.asks(ann, who), ["#4 in Lobby: ann founder at s1, bob member at "]);
     world.give(Input::SessionDown(bob));
-    // A lost connection shows for the grace.
+    // A lost connection stays present for the grace period.
     world.give(Input::SessionDown(ann));
     let (eve, _) = world.guest("eve");
     assert_eq!(world.asks(eve, who), ["#5 in Lobby: ann founder at s1, bob member at "]);
@@ -388,7 +388,7 @@ fn whoever_goes_by_his_own_will_is_gone_at_once() {
 }
 
 #[test]
-fn a_conversation_is_shown_to_both_and_to_nobody_else() {
+fn direct_message_reaches_only_both_parties() {
     let (mut world, ann, bob) = lobby();
     let (eve, _) = world.guest("eve");
     world.say(ann, crate::wire::session::Target::Nick("bob".into()), 1, "psst");
@@ -404,7 +404,7 @@ fn a_conversation_is_shown_to_both_and_to_nobody_else() {
 }
 
 #[test]
-fn a_name_is_told_where_its_holder_is_a_member_or_watches() {
+fn nick_change_is_shown_where_user_is_member_or_watcher() {
     let (mut world, ann, bob) = lobby();
     let (eve, _) = world.guest("eve");
     world.open(eve, "lobby", Mode::Watch);
@@ -419,7 +419,7 @@ fn a_name_is_told_where_its_holder_is_a_member_or_watches() {
 }
 
 #[test]
-fn a_kick_has_room_for_its_reason() {
+fn kick_reason_is_bounded() {
     let (mut world, ann, bob) = lobby();
     let reason = |bytes: usize| {
         move |n| {
@@ -434,7 +434,7 @@ fn a_kick_has_room_for_its_reason() {
     assert_eq!(world.heard(bob).len(), 2);
 }
 
-/// A kick that another server took at that time, as its first event.
+/// A kick that another server accepted at this time, as its first event.
 fn kicked_elsewhere(account: AccountId, ms: u64) -> Event {
     let (nick, account_nick, reason) = ("ann".into(), "bob".into(), "enough".into());
     let kick = crate::types::event::Kick { nick, account, account_nick, reason };
@@ -442,13 +442,13 @@ fn kicked_elsewhere(account: AccountId, ms: u64) -> Event {
 }
 
 #[test]
-fn a_kick_that_comes_with_the_joining_is_not_undone_by_it() {
+fn kick_in_same_batch_as_join_stays_in_force() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
     world.open(ann, "lobby", Mode::Join);
     world.fsync = Fsync::WhenToldTo;
-    // A write is under way; the joining and the kick gather behind it.
+    // The join and the kick queue up behind a write in progress.
     world.say(ann, room("lobby"), 1, "hello");
     assert_eq!(world.asks(bob, open("lobby", 0, Mode::Join)), NOTHING);
     world.hears([kicked_elsewhere(of_bob.account, WALL_MS + 1000)]);
@@ -458,7 +458,7 @@ fn a_kick_that_comes_with_the_joining_is_not_undone_by_it() {
 }
 
 #[test]
-fn a_kick_that_comes_late_closes_nothing_that_was_joined_after_it() {
+fn late_kick_does_not_close_later_join() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (bob, of_bob) = world.guest("bob");
@@ -470,7 +470,7 @@ fn a_kick_that_comes_late_closes_nothing_that_was_joined_after_it() {
 }
 
 #[test]
-fn a_kick_while_a_joined_room_is_read_again_is_not_undone_by_it() {
+fn kick_during_reread_of_joined_room_stays_in_force() {
     let limits = Limits { recent_lines: 1, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let ((ann, _), (bob, of_bob)) = (world.guest("ann"), world.guest("bob"));
@@ -480,7 +480,7 @@ fn a_kick_while_a_joined_room_is_read_again_is_not_undone_by_it() {
     let two = world.again(&of_bob, Vec::new());
     world.take(two);
     let disk = world.disk.take().unwrap();
-    // He is a member: the room is read at once. More happens meanwhile than is kept.
+    // Bob is a member, so the room is read immediately. The cache overflows meanwhile.
     assert_eq!(world.asks(two, open("lobby", 5, Mode::Join)), NOTHING);
     world.asks(ann, kick("bob"));
     for n in 1..=3 {
@@ -494,7 +494,7 @@ fn a_kick_while_a_joined_room_is_read_again_is_not_undone_by_it() {
 }
 
 #[test]
-fn a_room_is_complete_when_every_server_is_heard_and_nothing_is_missing() {
+fn room_is_complete_when_all_servers_are_linked_and_nothing_is_missing() {
     let mut world = with_disk(Limits::default(), 3);
     for n in [2, 3] {
         world.link(n);
@@ -516,7 +516,7 @@ fn a_room_is_complete_when_every_server_is_heard_and_nothing_is_missing() {
 }
 
 #[test]
-fn a_conversation_costs_more_to_begin_than_to_go_on() {
+fn starting_conversation_costs_more_than_continuing() {
     let limits = Limits { session_rate: 60, ..Limits::default() };
     let mut world = with_disk(limits, 1);
     let (ann, _) = world.guest("ann");

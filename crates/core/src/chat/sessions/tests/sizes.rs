@@ -1,4 +1,4 @@
-//! What things count for is what they take, about.
+//! Size estimates are close to the real sizes.
 
 use std::sync::Arc;
 
@@ -106,10 +106,10 @@ fn welcome(n: usize) -> Item {
     })
 }
 
-/// A queue bounded by what its items count for is bounded in memory and on the wire; and nobody's
-/// queue is called full when it is nearly empty.
+/// A queue bounded by item costs is then bounded in memory and on the wire, and a nearly empty
+/// queue is never considered full.
 #[test]
-fn items_count_for_what_they_take_on_the_wire_and_not_for_much_more() {
+fn item_cost_is_close_upper_bound_of_wire_size() {
     for n in [1, 30, 60] {
         let (room, more) = (RoomId::new(1), false);
         let shown = Shown { line: line(100 * n), late: false };
@@ -158,7 +158,7 @@ fn items_count_for_what_they_take_on_the_wire_and_not_for_much_more() {
             let mut bytes = Vec::new();
             item.encode_body(&mut bytes);
             let (wire, counted) = (bytes.len(), cost_of(&item));
-            // The numbers of a line here are longer than any in this century.
+            // The numbers in these entries are larger than any in this century.
             assert!(
                 counted + counted / 8 >= wire,
                 "{counted} for {wire} bytes of kind {}",
@@ -171,7 +171,7 @@ fn items_count_for_what_they_take_on_the_wire_and_not_for_much_more() {
 }
 
 #[test]
-fn requests_count_for_what_they_take_in_memory_and_are_bounded_by_their_texts() {
+fn request_size_reflects_memory_and_is_bounded_by_texts() {
     let target = |n: usize| Target::Room("r".repeat(n));
     let send = |to: Target, text: usize| {
         let (mid, level, text) = (Mid::new(1), Level::Stored, "x".repeat(text));
@@ -200,7 +200,7 @@ fn requests_count_for_what_they_take_in_memory_and_are_bounded_by_their_texts() 
 }
 
 #[test]
-fn what_is_asked_by_number_counts_for_its_body_which_is_bounded() {
+fn numbered_request_counts_its_bounded_body() {
     let newer = |bytes: usize| {
         let (mid, number) = (Mid::new(1), u16::MAX);
         Request::Feature(Asked { request: REQUEST, mid, number, what: vec![7; bytes] })
@@ -212,7 +212,7 @@ fn what_is_asked_by_number_counts_for_its_body_which_is_bounded() {
 }
 
 #[test]
-fn people_and_rooms_of_the_cluster_count_for_what_they_take_on_the_wire() {
+fn census_entry_size_covers_wire_size() {
     for n in [1, 30, 60] {
         let resident = Resident {
             account: AccountId::new(u128::MAX),

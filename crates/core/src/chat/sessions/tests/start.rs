@@ -1,4 +1,4 @@
-//! When a new run takes clients.
+//! When a newly started server accepts clients.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ pub(super) fn link_up(world: &mut World, n: u64) {
 fn at(world: &mut World, ms: u64) -> ServerState {
     for _ in 0..ms / 100 {
         world.pass_ms(100);
-        // Whoever is linked lives.
+        // Keep the linked servers alive.
         for n in [2, 3] {
             world.give(Input::Frame(LinkId(n), Frame::Have(Haves { haves: Vec::new() })));
         }
@@ -37,7 +37,7 @@ fn at(world: &mut World, ms: u64) -> ServerState {
 }
 
 #[test]
-fn what_only_a_dead_server_has_is_not_waited_for() {
+fn events_only_on_dead_server_are_not_awaited() {
     let mut world = world_of(Limits::default(), 3, &Loaded::default());
     link(&mut world, 2, &[(5, 1)]);
     link(&mut world, 3, &[]);
@@ -51,7 +51,7 @@ fn what_only_a_dead_server_has_is_not_waited_for() {
 }
 
 #[test]
-fn a_new_run_that_hears_nobody_takes_clients_after_a_second() {
+fn isolated_server_accepts_clients_after_a_second() {
     let mut world = world_of(Limits::default(), 2, &Loaded::default());
     let until = world.now.time + Duration::from_secs(1);
     assert_eq!(world.replica.node.next_deadline(), Some(until));

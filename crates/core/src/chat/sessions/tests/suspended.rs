@@ -1,4 +1,4 @@
-//! Suspended people: what they are told, and which rights they are given or lose.
+//! Suspended users: what they are told, and which permissions they gain or lose.
 
 use super::owner::{DAY_MS, ask, owned};
 use super::world::*;
@@ -8,7 +8,7 @@ use crate::types::event::Rank;
 use crate::types::id::RoomId;
 
 #[test]
-fn a_suspended_account_is_out_at_once_and_comes_back_when_that_is_over() {
+fn suspension_ends_sessions_and_expires() {
     let (mut world, (ann, first), _) = owned();
     let (cid, welcome) = world.guest("cid");
     let suspend = |account, term| Suspend { account, term, reason: "spam".into() };
@@ -29,7 +29,7 @@ fn a_suspended_account_is_out_at_once_and_comes_back_when_that_is_over() {
 }
 
 #[test]
-fn nobody_who_is_suspended_is_given_the_right_to_invite() {
+fn suspended_user_cannot_become_inviter() {
     let (mut world, (ann, _), (_, second)) = owned();
     let suspend = Suspend { account: second, term: Term::ForGood, reason: "spam".into() };
     assert_eq!(ask(&mut world, ann, &suspend), "done");
@@ -39,7 +39,7 @@ fn nobody_who_is_suspended_is_given_the_right_to_invite() {
 }
 
 #[test]
-fn whoever_is_suspended_can_lose_the_right_to_invite() {
+fn suspended_user_can_lose_inviter_role() {
     let (mut world, (ann, _), (_, account)) = owned();
     let appoint = |rank| Appoint { room: RoomId::cluster(), account, rank };
     assert_eq!(ask(&mut world, ann, &appoint(Rank::Op)), "done");

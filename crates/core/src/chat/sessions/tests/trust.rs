@@ -1,4 +1,4 @@
-//! What a client says of itself is not believed.
+//! The server does not trust what a client claims about itself.
 
 use super::world::*;
 use crate::chat::features::doors::{Door, SetRoom};
@@ -31,7 +31,7 @@ fn open_names(rooms: &[OpenedRoom]) -> Vec<&str> {
 }
 
 #[test]
-fn a_room_named_twice_is_entered_once_and_left_for_good() {
+fn room_listed_twice_is_entered_once_and_fully_left() {
     let mut world = world(Limits::default());
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -47,7 +47,7 @@ fn a_room_named_twice_is_entered_once_and_left_for_good() {
 }
 
 #[test]
-fn who_lingers_is_gone_when_the_grace_is_over() {
+fn lingering_ends_after_grace() {
     let mut world = world(Limits::default());
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -63,7 +63,7 @@ fn who_lingers_is_gone_when_the_grace_is_over() {
     assert_eq!(world.replica.chat.presence.next_deadline(std::time::Duration::ZERO), None);
 }
 
-/// Ann founds the lobby, bob joins it, ann puts him out.
+/// Ann founds the lobby, bob joins it, and ann kicks bob.
 fn kicked(world: &mut World) -> (SessionId, SessionId, crate::wire::session::Welcome) {
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     for id in [ann, bob] {
@@ -85,7 +85,7 @@ fn is_closed(items: &[std::sync::Arc<Item>]) -> bool {
 }
 
 #[test]
-fn no_time_of_opening_gets_past_a_kick() {
+fn no_claimed_opening_time_bypasses_kick() {
     let mut world = world(Limits::default());
     let (_, bob, welcome) = kicked(&mut world);
     assert!(is_closed(&world.take(bob)));
@@ -100,31 +100,31 @@ fn no_time_of_opening_gets_past_a_kick() {
 }
 
 #[test]
-fn who_left_a_room_does_not_hear_it_at_the_next_server() {
+fn left_room_is_not_reopened_on_next_server() {
     let mut world = world(Limits::default());
     let (bob, welcome) = world.guest("bob");
     let told = world.open(bob, "lobby", Mode::Join);
     let before = since(&told);
     let request = world.request();
     world.ask(bob, Request::from(Close { request, room: "lobby".into(), mode: CloseMode::Leave }));
-    // His server died before it said so: he says that the room is open.
+    // The server died before confirming the leave, so the client claims that the room is open.
     let two = world.again(&welcome, vec![opened("lobby", before)]);
     let told = world.welcome(two);
     assert_eq!(open_names(&told.rooms), [""; 0]);
     let [closed] = &told.closed[..] else { panic!("{:?}", told.closed) };
     assert_eq!((closed.name.as_str(), &closed.why), ("lobby", &ClosedWhy::Left));
-    // He may look into it again, as anybody may.
+    // Bob can watch it again, like anyone.
     let watched = since(&world.open(two, "lobby", Mode::Watch));
     let three = world.again(&welcome, vec![opened("lobby", watched)]);
     assert_eq!(open_names(&world.welcome(three).rooms), ["lobby"]);
-    // By a server whose clock is ahead, as far as clocks may be.
+    // Opened on a server whose clock is ahead by the maximum skew.
     let ahead = vec![opened("lobby", Hlc::at_ms(WALL_MS + 1999))];
     let four = world.again(&welcome, ahead.clone());
     assert_eq!(world.welcome(four).rooms[0].since, ahead[0].since);
 }
 
 #[test]
-fn who_left_a_room_by_invitation_is_shown_no_more_of_it_whenever_he_says_he_opened_it() {
+fn left_private_room_stays_closed_for_any_claimed_opening_time() {
     let mut world = world(Limits::default());
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     [ann, bob].into_iter().for_each(|id| drop(world.open(id, "den", Mode::Join)));
@@ -140,7 +140,7 @@ fn who_left_a_room_by_invitation_is_shown_no_more_of_it_whenever_he_says_he_open
 }
 
 #[test]
-fn a_leave_stamped_far_ahead_closes_nothing_that_was_opened_after_it() {
+fn far_future_leave_does_not_close_later_open() {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
     let (bob, welcome) = world.guest("bob");
@@ -152,7 +152,7 @@ fn a_leave_stamped_far_ahead_closes_nothing_that_was_opened_after_it() {
 }
 
 #[test]
-fn who_was_put_out_watches_no_more_until_he_joins_again() {
+fn kicked_user_cannot_watch_until_rejoining() {
     let mut world = world(Limits::default());
     let (_, bob, _) = kicked(&mut world);
     world.take(bob);
@@ -163,7 +163,7 @@ fn who_was_put_out_watches_no_more_until_he_joins_again() {
 }
 
 #[test]
-fn what_somebody_said_before_he_was_put_out_is_acknowledged_when_he_says_it_again() {
+fn retry_of_message_sent_before_kick_is_acknowledged() {
     let mut world = with_disk(Limits::default(), 1);
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     for id in [ann, bob] {
@@ -182,7 +182,7 @@ fn what_somebody_said_before_he_was_put_out_is_acknowledged_when_he_says_it_agai
 }
 
 #[test]
-fn who_is_put_out_while_the_room_is_read_does_not_get_in() {
+fn kick_during_read_prevents_open() {
     let mut world = world(Limits::default());
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     for id in [ann, bob] {
@@ -200,7 +200,7 @@ fn who_is_put_out_while_the_room_is_read_does_not_get_in() {
 }
 
 #[test]
-fn a_kick_closes_a_session_that_says_it_opened_the_room_later() {
+fn kick_closes_session_claiming_later_opening() {
     let mut world = world(Limits::default());
     let ((ann, _), (bob, welcome)) = (world.guest("ann"), world.guest("bob"));
     for id in [ann, bob] {
@@ -214,7 +214,7 @@ fn a_kick_closes_a_session_that_says_it_opened_the_room_later() {
 }
 
 #[test]
-fn a_cursor_of_logs_that_nobody_knows_is_not_kept() {
+fn unknown_logs_in_cursor_are_not_retained() {
     let mut world = world(Limits { recent_lines: 1, ..Limits::default() });
     let (ann, welcome) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -235,11 +235,11 @@ fn a_cursor_of_logs_that_nobody_knows_is_not_kept() {
 }
 
 #[test]
-fn a_write_is_above_what_it_replaces_or_refused() {
+fn write_supersedes_current_value_or_is_refused() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
-    // Another server's clock was ahead when it wrote this: it was not followed.
+    // Another server wrote this with a clock too far ahead to follow.
     let room = RoomId::public("lobby");
     let hlc = Hlc::at_ms(WALL_MS + 3_600_000);
     let key = Key { hlc, origin: Origin::new(u128::MAX), seq: 9 };
@@ -253,7 +253,7 @@ fn a_write_is_above_what_it_replaces_or_refused() {
         refused(&world.take(ann)).first().map(|(_, code)| *code)
     };
     assert_eq!(set(&mut world, "too soon"), Some(Code::ClockSkew));
-    // Now it is a little ahead: in reach, and above what this server would stamp by itself.
+    // Now it is only slightly ahead: within reach, and above this server's own timestamps.
     world.now.wall_ms = hlc.ms() - 1000;
     world.now.time = Time::from_micros(3_600_000_000);
     assert_eq!(set(&mut world, "new"), None);
@@ -261,7 +261,7 @@ fn a_write_is_above_what_it_replaces_or_refused() {
 }
 
 #[test]
-fn a_mark_is_as_long_as_what_is_news_in_it() {
+fn mark_contains_only_what_is_new() {
     let mut world = world(Limits::default());
     let ((ann, me), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     let to = account(me.account);
@@ -272,7 +272,7 @@ fn a_mark_is_as_long_as_what_is_news_in_it() {
         _ => None,
     });
     let (room, key) = (world.replica.chat.rooms.directs(me.account).next().unwrap(), key.unwrap());
-    // So much was marked before that one body would not hold it.
+    // The earlier marks would not fit in one event body.
     let seen = (0..5000).map(|n| (Log::of(Origin::new(n)), 1)).collect();
     let register = crate::store::register::Register::Mark { seen };
     world
@@ -298,7 +298,7 @@ fn the_longest_mark_fits_an_event() {
 }
 
 #[test]
-fn an_own_event_that_others_would_not_take_is_not_made() {
+fn event_that_peers_would_reject_is_not_written() {
     let mut world = world(Limits::default());
     let text = "x".repeat(crate::types::event::BODY_BYTES_MAX);
     let body =
@@ -311,7 +311,7 @@ fn an_own_event_that_others_would_not_take_is_not_made() {
 }
 
 #[test]
-fn a_status_does_not_tell_who_writes_to_whom() {
+fn status_does_not_reveal_direct_conversations() {
     let mut world = world(Limits::default());
     let names = ["ann", "bob", "cid"];
     let people: Vec<_> = names.iter().map(|name| world.guest(name)).collect();
@@ -335,7 +335,7 @@ fn a_status_does_not_tell_who_writes_to_whom() {
 }
 
 #[test]
-fn long_lists_come_in_pieces_that_fit_a_frame() {
+fn long_lists_are_chunked_to_fit_frames() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     for n in 0..1500_u64 {
@@ -373,7 +373,7 @@ fn long_lists_come_in_pieces_that_fit_a_frame() {
 }
 
 #[test]
-fn lists_of_all_clients_come_out_of_one_bucket() {
+fn all_clients_share_one_list_bucket() {
     let mut world = world(Limits { list_rate: 10, ..Limits::default() });
     let (ann, _) = world.guest("ann");
     for n in 0..5_u64 {
@@ -391,7 +391,7 @@ fn lists_of_all_clients_come_out_of_one_bucket() {
 }
 
 #[test]
-fn rooms_and_new_accounts_have_bounds_and_known_accounts_do_not_meet_them() {
+fn room_and_new_account_limits_spare_existing_accounts() {
     let limits =
         Limits { rooms: 3, rooms_founded: 2, guest_burst: 3, guest_rate: 1, ..Limits::default() };
     let mut world = world(limits);
@@ -417,7 +417,7 @@ fn rooms_and_new_accounts_have_bounds_and_known_accounts_do_not_meet_them() {
 }
 
 #[test]
-fn there_is_a_last_account() {
+fn account_count_is_bounded() {
     let mut world = world(Limits { accounts: 2, ..Limits::default() });
     let (_, welcome) = world.guest("ann");
     world.guest("bob");
@@ -428,7 +428,7 @@ fn there_is_a_last_account() {
 }
 
 #[test]
-fn tokens_come_once_a_period_and_not_to_all_at_once() {
+fn tokens_are_periodic_and_staggered() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     let mut all = Vec::new();

@@ -1,4 +1,4 @@
-//! What clients have not taken: how much of it a server keeps, and who is cut off for it.
+//! Backpressure: how much unsent output a server holds, and which clients it disconnects.
 
 use super::world::*;
 use crate::chat::features::{History, Open, Topic};
@@ -8,7 +8,7 @@ use crate::types::id::{RequestId, SessionId};
 use crate::wire::session::{Code, Item, Mode, Plain, Request, TOPIC_BYTES_MAX};
 
 #[test]
-fn answers_that_wait_for_the_disk_are_bounded_in_bytes() {
+fn responses_waiting_for_disk_are_bounded_in_bytes() {
     let limits = Limits { session_queue_bytes: 2000, ..Limits::default() };
     let mut world = world(limits);
     let (ann, _) = world.guest("ann");
@@ -21,7 +21,7 @@ fn answers_that_wait_for_the_disk_are_bounded_in_bytes() {
     assert_eq!(world.closed, [ann], "it is cut off");
 }
 
-/// Fills a session's queue so that a line is dropped, and leaves it unread.
+/// Fills a session's queue until an entry is dropped, and leaves it unread.
 fn dropped(world: &mut World, ann: SessionId, bob: SessionId) {
     let mut n = 100;
     while world.replica.chat.sessions.all[&ann].owed.gapped.is_empty() {
@@ -32,7 +32,7 @@ fn dropped(world: &mut World, ann: SessionId, bob: SessionId) {
 }
 
 #[test]
-fn no_answer_proves_lines_that_were_dropped() {
+fn no_response_implies_dropped_entries() {
     let mut world = world(Limits { session_queue_bytes: 4000, ..Limits::default() });
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     for id in [ann, bob] {
@@ -54,7 +54,7 @@ fn no_answer_proves_lines_that_were_dropped() {
 }
 
 #[test]
-fn answers_wait_or_are_queued_up_to_exactly_their_bound_in_bytes() {
+fn responses_fill_exactly_to_byte_limit() {
     // Sixteen times the queue: ten answers of 128 bytes.
     let limits = Limits { session_queue_bytes: 80, ..Limits::default() };
     let ping = |world: &mut World, id: SessionId, times: usize| {
@@ -71,7 +71,7 @@ fn answers_wait_or_are_queued_up_to_exactly_their_bound_in_bytes() {
     assert_eq!(queued.closed, []);
     ping(&mut queued, ann, 1);
     assert_eq!(queued.closed, [ann]);
-    // Held back, since the disk has not what the session wrote.
+    // Held back, because the session's writes are not on disk.
     let mut held = world(limits);
     let (ann, _) = held.guest("ann");
     held.take(ann);
@@ -85,7 +85,7 @@ fn answers_wait_or_are_queued_up_to_exactly_their_bound_in_bytes() {
 
 #[test]
 #[should_panic(expected = "held answers are counted")]
-fn answers_that_are_not_counted_break_a_rule() {
+fn uncounted_responses_violate_invariant() {
     let mut world = world(Limits::default());
     let (ann, _) = world.guest("ann");
     world.replica.chat.sessions.all.get_mut(&ann).unwrap().owed.held_bytes += 1;
@@ -97,14 +97,14 @@ fn page(request: RequestId) -> Request {
     Request::from(History { request, of, before, limit })
 }
 
-/// Bytes that clients have not taken, of those that are not cut off.
+/// The unread bytes of all clients that are still connected.
 fn untaken(world: &World) -> usize {
     let kept = |told: &&Told| !world.closed.contains(&told.0);
     world.told.iter().filter(kept).map(|(.., cost)| cost).sum()
 }
 
 #[test]
-fn answers_that_nobody_takes_have_one_bound_over_all_clients_and_whoever_reads_is_served() {
+fn unread_responses_have_global_limit_and_readers_are_served() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     for n in 0..10 {
@@ -121,13 +121,13 @@ fn answers_that_nobody_takes_have_one_bound_over_all_clients_and_whoever_reads_i
         world.ask(bob, page(asked));
         assert!(world.take(bob).iter().any(|item| matches!(&**item, Item::Page(_))));
     }
-    // Those that took nothing for longest, and no more than must be.
+    // The longest stalled are disconnected, and no more than necessary.
     let cut = world.closed.len();
     assert!((20..=25).contains(&cut) && world.closed == deaf[..cut], "{:?}", world.closed);
 }
 
 #[test]
-fn those_who_take_no_answers_are_cut_off_many_at_once_and_not_each_on_its_own() {
+fn stalled_clients_are_disconnected_in_batches() {
     const PONG: usize = 128;
     let mut world = world(Limits { answers_bytes: 80 * PONG, ..Limits::default() });
     let deaf: Vec<_> = (0..100).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
@@ -135,13 +135,13 @@ fn those_who_take_no_answers_are_cut_off_many_at_once_and_not_each_on_its_own() 
         let request = world.request();
         world.ask(id, Request::Ping(Plain { request }));
     }
-    // Whenever an eighth more was told.
+    // The scan runs after each further eighth of the limit.
     let ten = "disconnected 10 clients that are not reading: send queues are full";
     assert_eq!(world.logged[1..], [ten; 3], "{:?}", world.logged);
 }
 
 #[test]
-fn answers_that_wait_for_the_disk_have_the_same_bound_over_all_clients() {
+fn held_responses_share_global_limit() {
     let mut world = world(Limits { answers_bytes: 10_000, ..Limits::default() });
     let ids: Vec<_> = (0..10).map(|n| world.guest(&format!("p{n}")).0).collect();
     world.fsync = Fsync::WhenToldTo;
@@ -157,7 +157,7 @@ fn answers_that_wait_for_the_disk_have_the_same_bound_over_all_clients() {
 }
 
 #[test]
-fn what_waits_for_clients_is_an_answer_for_each_and_a_line_once_for_all() {
+fn responses_count_per_client_and_entries_once() {
     let mut world = world(Limits::default());
     let ids = ["ann", "bob", "cid"].map(|nick| world.guest(nick).0);
     ids.iter().for_each(|id| drop(world.open(*id, "lobby", Mode::Join)));
@@ -171,7 +171,7 @@ fn what_waits_for_clients_is_an_answer_for_each_and_a_line_once_for_all() {
 }
 
 #[test]
-fn a_topic_counts_for_what_it_is_each_time_it_is_told() {
+fn topic_counts_in_full_each_time_sent() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "lobby", Mode::Join);
@@ -187,7 +187,7 @@ fn a_topic_counts_for_what_it_is_each_time_it_is_told() {
 }
 
 #[test]
-fn whoever_has_not_taken_his_answers_is_given_no_more_pages_until_he_has() {
+fn backlogged_client_gets_no_pages_until_drained() {
     let mut world = with_disk(Limits { session_queue_bytes: 6000, ..Limits::default() }, 1);
     let ((ann, _), (bob, _)) = (world.guest("ann"), world.guest("bob"));
     for n in 0..2 {
@@ -208,7 +208,7 @@ fn whoever_has_not_taken_his_answers_is_given_no_more_pages_until_he_has() {
 }
 
 #[test]
-fn whoever_has_not_taken_his_answers_opens_a_room_without_its_last_lines() {
+fn backlogged_client_can_open_room_without_history() {
     let mut world = with_disk(Limits { session_queue_bytes: 1000, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     for _ in 0..10 {
@@ -226,7 +226,7 @@ fn whoever_has_not_taken_his_answers_opens_a_room_without_its_last_lines() {
 }
 
 #[test]
-fn whoever_joined_a_room_is_given_its_lines_however_much_he_was_told_meanwhile() {
+fn join_delivers_history_despite_backlog_meanwhile() {
     let mut world = with_disk(Limits { session_queue_bytes: 200, ..Limits::default() }, 1);
     let (ann, _) = world.guest("ann");
     world.say(ann, room("tea"), 1, "hello");
@@ -242,8 +242,8 @@ fn whoever_joined_a_room_is_given_its_lines_however_much_he_was_told_meanwhile()
     assert!(matches!(&**told.last().unwrap(), Item::RoomOpened(_)), "{told:?}");
 }
 
-/// Three listen, one of whom is always a line behind, and so many take nothing. Lines of a thousand bytes
-/// are said until somebody is cut off, or a hundred of them. Tells how many.
+/// Three clients read, one of them always an entry behind, and `deaf` clients read nothing. Sends
+/// 1000-byte messages until one is disconnected, up to a hundred, and returns the count.
 fn said_beside(deaf: usize) -> usize {
     let limits = Limits { session_queue_bytes: 3000, lines_bytes: 40_000, ..Limits::default() };
     let mut world = with_disk(limits, 1);
@@ -256,7 +256,7 @@ fn said_beside(deaf: usize) -> usize {
     listeners.iter().chain(&deaf).for_each(|id| drop(world.take(*id)));
     for said in 1..=100 {
         world.say(ann, room("lobby"), said, &"x".repeat(900));
-        // Eve never has taken all.
+        // Eve never drains completely.
         let (of_eve, others): (Vec<Told>, _) =
             std::mem::take(&mut world.told).into_iter().partition(|told| told.0 == eve);
         let (last, taken) = of_eve.split_last().unwrap();
@@ -274,18 +274,18 @@ fn said_beside(deaf: usize) -> usize {
 }
 
 #[test]
-fn those_who_keep_lines_in_memory_while_much_more_is_said_are_cut_off() {
+fn clients_pinning_old_entries_are_disconnected() {
     let said = said_beside(15);
     assert!((30..=40).contains(&said), "{said} lines");
 }
 
 #[test]
-fn whoever_keeps_little_in_memory_is_not_cut_off_however_long_he_takes() {
+fn client_pinning_little_memory_is_never_disconnected() {
     assert_eq!(said_beside(5), 100);
 }
 
 #[test]
-fn whoever_has_little_to_take_is_not_cut_off_for_those_who_fill_the_memory() {
+fn small_backlog_is_not_disconnected_for_others_excess() {
     let mut world = with_disk(Limits { answers_bytes: 100_000, ..Limits::default() }, 1);
     let ((ann, _), (slow, _)) = (world.guest("ann"), world.guest("slow"));
     for n in 0..10 {
@@ -296,7 +296,7 @@ fn whoever_has_little_to_take_is_not_cut_off_for_those_who_fill_the_memory() {
         let asked = world.request();
         world.ask(slow, Request::Ping(Plain { request: asked }));
     }
-    // Those who wait for nothing have no part in it.
+    // Clients with empty queues do not count toward the shares.
     let deaf: Vec<_> = (0..30).map(|n| world.guest(&format!("deaf-{n}")).0).collect();
     for id in &deaf {
         let asked = world.request();

@@ -1,4 +1,4 @@
-//! A room that changes while it is counted.
+//! Verifying a room that changes while it is counted.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ const fn key(ms: u64) -> Key {
     Key { hlc: Hlc::at_ms(ms), origin: Origin::new(1), seq: 1 }
 }
 
-/// A server that counts the lobby, and somebody in there.
+/// A server that is counting the lobby, with a user in it.
 fn counting() -> (World, SessionId) {
     let sums = vec![(lobby(), Sum { messages: 2, digest: 5 })];
     let mut world = world_of(Limits::default(), 1, &Loaded { sums, ..Loaded::default() });
@@ -38,19 +38,19 @@ fn piece(world: &mut World, piece: Piece) {
     world.read_done(Rows::Scrubbed(piece));
 }
 
-/// A piece ends at that line, and there is more.
+/// Completes a chunk that ends at this key, with more to come.
 fn read_to(world: &mut World, after: Key) {
     let at = RoomAt { after, ..RoomAt::begin(lobby()) };
     piece(world, Piece { next: Some(At::Room(at)), ..Piece::default() });
 }
 
-/// The room ends at that line, and the sum is another.
+/// Completes the room at this key, with a mismatching summary.
 fn miscounted(world: &mut World, last: Key) {
     let miscount = Some(Miscount { room: lobby(), last, why: "another sum".into() });
     piece(world, Piece { miscount, ..Piece::default() });
 }
 
-/// Whether the room is being read from its beginning again.
+/// Whether the room is being read again from the start.
 fn is_counted_again(world: &World) -> bool {
     match world.reads.front() {
         Some((_, Query::Scrub { at: At::Room(at), .. })) => *at == RoomAt::begin(lobby()),
@@ -58,7 +58,7 @@ fn is_counted_again(world: &World) -> bool {
     }
 }
 
-/// What was found, if it is over.
+/// The result, if verification has finished.
 fn verdict(world: &mut World, id: SessionId) -> Option<Option<String>> {
     let verified = |item: &Arc<Item>| match &**item {
         Item::Verified(Verified { done: true, damage, .. }) => Some(damage.clone()),
@@ -68,7 +68,7 @@ fn verdict(world: &mut World, id: SessionId) -> Option<Option<String>> {
 }
 
 #[test]
-fn a_room_in_which_nothing_was_written_and_whose_sum_is_another_is_damaged() {
+fn unchanged_room_with_wrong_summary_is_damaged() {
     let (mut world, ann) = counting();
     read_to(&mut world, key(5));
     miscounted(&mut world, key(9));
@@ -76,7 +76,7 @@ fn a_room_in_which_nothing_was_written_and_whose_sum_is_another_is_damaged() {
 }
 
 #[test]
-fn a_line_that_came_where_the_count_has_yet_to_be_excuses_nothing() {
+fn message_ahead_of_count_does_not_excuse_mismatch() {
     let (mut world, ann) = counting();
     world.say(ann, room("lobby"), 1, "now");
     read_to(&mut world, key(5));
@@ -85,7 +85,7 @@ fn a_line_that_came_where_the_count_has_yet_to_be_excuses_nothing() {
 }
 
 #[test]
-fn a_room_that_changed_behind_the_count_is_counted_again() {
+fn room_changed_behind_count_is_recounted() {
     for before_the_piece in [true, false] {
         let (mut world, ann) = counting();
         if before_the_piece {
@@ -103,7 +103,7 @@ fn a_room_that_changed_behind_the_count_is_counted_again() {
 }
 
 #[test]
-fn a_room_that_always_changes_behind_the_count_is_left_at_last() {
+fn constantly_changing_room_is_eventually_skipped() {
     let (mut world, ann) = counting();
     for nth in 1.. {
         read_to(&mut world, key(WALL_MS + 1000));
@@ -117,7 +117,7 @@ fn a_room_that_always_changes_behind_the_count_is_left_at_last() {
     assert_eq!(verdict(&mut world, ann), Some(None));
 }
 
-/// A batch in which nothing was said here, and the sums that it changed.
+/// Reports a batch without messages that changed this room's summary.
 fn written(world: &mut World, sweep: bool, room: RoomId) {
     let sum = Sum { messages: 1, digest: 5 };
     let batch = crate::store::Batch { sweep: sweep.then_some(None), ..Default::default() };
@@ -126,7 +126,7 @@ fn written(world: &mut World, sweep: bool, room: RoomId) {
 }
 
 #[test]
-fn lines_that_were_erased_excuse_the_room_they_were_in_and_no_other() {
+fn sweep_excuses_only_the_swept_room() {
     let again = |sweep: bool, room: RoomId| {
         let (mut world, ann) = counting();
         written(&mut world, sweep, room);
@@ -142,7 +142,7 @@ fn lines_that_were_erased_excuse_the_room_they_were_in_and_no_other() {
 }
 
 #[test]
-fn a_disk_that_answers_another_question_proves_nothing() {
+fn mismatched_disk_result_is_reported() {
     let (mut world, ann) = counting();
     world.read_done(Rows::Counted(Count::begin(1, 0)));
     let why = "unexpected response from storage".to_string();
@@ -150,7 +150,7 @@ fn a_disk_that_answers_another_question_proves_nothing() {
 }
 
 #[test]
-fn damage_is_told_with_the_room_that_it_is_in_only_if_everybody_sees_that_room() {
+fn damage_names_only_public_rooms() {
     let (den, person) = (RoomId::public("den"), AccountId::new(1));
     let hidden = "data in a non-public room is corrupt";
     for room in [lobby(), den, RoomId::direct(person, AccountId::new(2))] {

@@ -1,4 +1,4 @@
-//! Whom a request is about, as he is named in it.
+//! Resolving the user that a request refers to.
 
 use super::lines::NOBODY;
 use super::owner::ask;
@@ -11,7 +11,7 @@ use crate::types::id::{RequestId, RoomId};
 use crate::wire::session::{Mode, Request};
 
 #[test]
-fn nothing_is_done_about_an_account_that_nobody_has() {
+fn nonexistent_account_is_refused() {
     let mut world = with_disk(Limits::default(), 1);
     let (ann, _) = world.guest("ann");
     world.open(ann, "tea", Mode::Join);
@@ -20,7 +20,7 @@ fn nothing_is_done_about_an_account_that_nobody_has() {
 }
 
 #[test]
-fn a_name_that_reads_like_an_account_without_hyphens_is_a_name() {
+fn nick_resembling_unhyphenated_account_id_is_a_nick() {
     let mut world = with_disk(Limits::default(), 1);
     let nick = "0123456789abcdef0123456789abcdef";
     let (ann, _) = world.guest(nick);

@@ -1,4 +1,4 @@
-//! Why something is refused, as programs are told.
+//! The machine-readable reasons for refusals.
 
 use std::sync::Arc;
 
@@ -22,10 +22,10 @@ use crate::wire::session::{
     Asked, Attach, CLIENT_MINOR, CloseMode, Code, Item, Level, Mode, Request, Send, Why,
 };
 
-/// All that is refused here is asked under this number.
+/// The ID of every refused request here.
 const ASKED: RequestId = RequestId(999);
 
-/// Somebody with a program of that minor version, who comes from that address.
+/// Attaches a client of this minor version from this address.
 fn come(world: &mut World, minor: u16, (nick, address): (&str, u8)) -> SessionId {
     let id = world.session();
     let from = Some([10, 0, 0, address].into());
@@ -46,8 +46,8 @@ fn whom(nick: &str) -> Whom {
     Whom::Nick(nick.into())
 }
 
-/// Ann has a room of tea, where bob is a member who reads only and eve is banned, and a den, into which she lets bob.
-/// Eva came from where eve did, and somebody else has not said who he is.
+/// Ann has a room `tea`, where bob is read-only and eve is banned, and a room `den`, to which she
+/// admits bob. Eva has eve's address, and another session has not attached.
 fn people(minor: u16) -> (World, [SessionId; 5]) {
     let mut world = with_disk(Limits { rooms: 2, ..Limits::default() }, 1);
     let [ann, bob, eve] =
@@ -68,7 +68,7 @@ fn people(minor: u16) -> (World, [SessionId; 5]) {
     (world, people)
 }
 
-/// Each reason that says more than its code, who earns it, and by what.
+/// Each reason that is more specific than its code, with a session and request that trigger it.
 fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId, Request)> {
     fn asks<F: Feature>(feature: &F) -> Request {
         asked(ASKED.0, feature)
@@ -103,7 +103,7 @@ fn table([ann, bob, eve, eva, stranger]: [SessionId; 5]) -> Vec<(Why, SessionId,
     ]
 }
 
-/// Why something was refused, if that was told right before the refusal, of the same request.
+/// The detailed reason, if it came right before the refusal of the same request.
 fn why(told: &[Arc<Item>]) -> Option<Why> {
     let [fact, refused] = told else { return None };
     let Item::Fact(fact) = &**fact else { return None };
@@ -116,7 +116,7 @@ fn refused_as(item: &Arc<Item>) -> Option<(RequestId, Code)> {
 }
 
 #[test]
-fn whoever_earns_a_reason_is_told_it_right_before_the_refusal() {
+fn detailed_reason_precedes_refusal() {
     let (mut world, people) = people(CLIENT_MINOR);
     let mut listed = Vec::new();
     for (expected, who, request) in table(people) {
@@ -125,14 +125,14 @@ fn whoever_earns_a_reason_is_told_it_right_before_the_refusal() {
         assert_eq!(why(&told), Some(expected), "{told:?}");
         listed.push(expected);
     }
-    // Of what is not here, only a server that lacks something says so.
+    // Only a server that lacks events gives `NotHere`.
     let is_earned = |why: &Why| why.is_finer() && *why != Why::NotHere;
     let finer = Why::ALL.iter().copied().filter(is_earned);
     assert_eq!(listed, finer.collect::<Vec<_>>(), "the table has each");
 }
 
 #[test]
-fn a_program_of_the_first_release_is_told_the_nearest_code_and_nothing_more() {
+fn legacy_client_gets_only_closest_code() {
     let (mut world, people) = people(0);
     // It cannot log in.
     let table = table(people).into_iter().filter(|(why, ..)| *why != Why::WrongPassword);
@@ -144,7 +144,7 @@ fn a_program_of_the_first_release_is_told_the_nearest_code_and_nothing_more() {
 }
 
 #[test]
-fn nothing_is_told_before_a_refusal_whose_code_says_it_all() {
+fn no_detail_is_sent_when_code_suffices() {
     let (mut world, [ann, ..]) = people(CLIENT_MINOR);
     world.ask(ann, Nick { request: ASKED, nick: String::new() }.into());
     let told = world.take(ann);
@@ -152,7 +152,7 @@ fn nothing_is_told_before_a_refusal_whose_code_says_it_all() {
 }
 
 #[test]
-fn whoever_is_not_let_in_at_all_is_told_why_if_his_program_can_read_it() {
+fn rejected_attach_gives_reason_to_capable_clients() {
     for (minor, items) in [(0, 1), (CLIENT_MINOR, 2)] {
         let mut world = with_disk(Limits { accounts: 0, ..Limits::default() }, 1);
         let id = world.attach(Attach { minor, ..guest("ann") });

@@ -1,4 +1,4 @@
-//! Lines of a room by invitation that come before the word of who was put out of it.
+//! Messages of a private room that arrive before the removal of one of its members.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ fn tea() -> RoomId {
     RoomId::public("tea")
 }
 
-/// Another server, which writes what comes here when the test says so.
+/// Another server, whose events arrive when the test delivers them.
 pub(super) struct Elsewhere {
     log: Log,
     seq: u64,
@@ -39,7 +39,7 @@ impl Elsewhere {
         EventId { log: self.log, seq: self.seq }
     }
 
-    /// What a server says that has all of it on its disk.
+    /// The claim of a server that has this whole log on disk.
     pub(super) const fn have(&self) -> Have {
         Have { log: self.log, upto: self.seq, chain: self.chain }
     }
@@ -94,7 +94,7 @@ impl Elsewhere {
     }
 }
 
-/// s1 of three, linked, with a room by invitation, in which ann and bob are.
+/// s1 of three linked servers, with ann and bob in a private room.
 pub(super) fn closed() -> (World, [(SessionId, Welcome); 2]) {
     let mut world = with_disk(Limits::default(), 3);
     [2, 3].into_iter().for_each(|n| world.link(n));
@@ -107,7 +107,7 @@ pub(super) fn closed() -> (World, [(SessionId, Welcome); 2]) {
 }
 
 #[test]
-fn a_line_that_was_said_after_a_ban_is_shown_after_it() {
+fn message_sent_after_ban_is_shown_after_it() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
@@ -120,7 +120,7 @@ fn a_line_that_was_said_after_a_ban_is_shown_after_it() {
 }
 
 #[test]
-fn whoever_is_suspended_is_out_before_a_later_line_is_shown() {
+fn suspension_applies_before_later_message_is_shown() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let suspension = three.suspends(of_bob.account);
@@ -132,7 +132,7 @@ fn whoever_is_suspended_is_out_before_a_later_line_is_shown() {
 }
 
 #[test]
-fn whoever_joins_where_it_is_not_known_yet_that_a_room_is_closed_is_in_and_its_people_are_told() {
+fn join_on_server_unaware_of_privacy_is_applied_and_announced() {
     let (mut world, [(ann, _), _]) = closed();
     let join = Body::Join(Join { nick: "eve".into() });
     let joins = Elsewhere::new(2).writes((join.kind(), join.encode()));
@@ -142,12 +142,12 @@ fn whoever_joins_where_it_is_not_known_yet_that_a_room_is_closed_is_in_and_its_p
 }
 
 #[test]
-fn a_ban_and_a_line_that_come_to_the_disk_together_count_in_that_order() {
+fn ban_and_message_in_one_batch_apply_in_that_order() {
     let (mut world, [(ann, _), (bob, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
     world.fsync = Fsync::WhenToldTo;
-    // While this is written the others gather behind it.
+    // The others queue up behind this write.
     world.say(ann, room("lobby"), 1, "wait");
     world.give(Input::Frame(LinkId(2), two.says("he is gone", vec![three.last()])));
     world.give(Input::Frame(LinkId(3), ban));
@@ -157,7 +157,7 @@ fn a_ban_and_a_line_that_come_to_the_disk_together_count_in_that_order() {
 }
 
 #[test]
-fn whoever_is_put_out_while_a_page_is_read_for_him_does_not_get_it() {
+fn user_removed_during_read_gets_no_page() {
     let (mut world, [_, (bob, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
@@ -174,7 +174,7 @@ fn whoever_is_put_out_while_a_page_is_read_for_him_does_not_get_it() {
 }
 
 #[test]
-fn old_news_that_somebody_was_let_in_tells_him_nothing_once_he_is_banned() {
+fn stale_admission_reveals_nothing_to_banned_user() {
     let (mut world, [_, (bob, of_bob)]) = closed();
     world.asks(bob, |n| asked(n, &Follow {}));
     let mut three = Elsewhere::new(3);
@@ -188,7 +188,7 @@ fn old_news_that_somebody_was_let_in_tells_him_nothing_once_he_is_banned() {
 }
 
 #[test]
-fn after_a_start_a_line_is_read_from_the_disk_and_waits_all_the_same() {
+fn message_read_from_disk_after_restart_is_still_withheld() {
     let (mut world, [(_, of_ann), (_, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     let ban = three.bans(of_bob.account);
@@ -209,7 +209,7 @@ fn after_a_start_a_line_is_read_from_the_disk_and_waits_all_the_same() {
 }
 
 #[test]
-fn a_line_that_names_what_no_server_has_is_shown_after_a_while() {
+fn message_with_lost_dependency_is_eventually_shown() {
     let (mut world, [(ann, _), _]) = closed();
     let lost = Elsewhere { seq: 7, ..Elsewhere::new(9) };
     world.give(Input::Frame(LinkId(2), Elsewhere::new(2).says("hello", vec![lost.last()])));
@@ -226,7 +226,7 @@ fn a_line_that_names_what_no_server_has_is_shown_after_a_while() {
 }
 
 #[test]
-fn a_line_of_a_closed_room_names_who_was_put_out_last_and_is_replicated_with_that() {
+fn private_message_names_last_removal_and_replicates_with_it() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let mut three = Elsewhere::new(3);
     let ban = three.bans(of_bob.account);
@@ -245,13 +245,13 @@ fn a_line_of_a_closed_room_names_who_was_put_out_last_and_is_replicated_with_tha
 }
 
 #[test]
-fn a_line_that_moves_and_has_to_wait_is_shown_as_moved_then() {
+fn withheld_moved_message_is_shown_as_moved() {
     let (mut world, [(ann, _), (_, of_bob)]) = closed();
     let (mut two, mut three) = (Elsewhere::new(2), Elsewhere::new(3));
     world.give(Input::Frame(LinkId(3), three.says("hello", Vec::new())));
     assert_eq!(world.heard(ann), ["zoe: hello"]);
     let ban = three.bans(of_bob.account);
-    // The same message: server 2 took it earlier.
+    // The same message, which server 2 accepted earlier.
     world.give(Input::Frame(LinkId(2), two.says("hello", vec![three.last()])));
     assert_eq!(world.heard(ann), NOTHING);
     world.give(Input::Frame(LinkId(3), ban));

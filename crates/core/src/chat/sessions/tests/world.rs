@@ -1,4 +1,4 @@
-//! A server, and what people and other servers say to it.
+//! The test harness: one server, with simulated clients and peers.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,10 +20,10 @@ use crate::wire::session::{
 
 pub(super) use crate::kit::{Fsync, Server as World, WALL_MS, peer};
 
-/// What a session was told, and what it counts for.
+/// An item sent to a session, with its cost.
 pub(super) type Told = (SessionId, Arc<Item>, usize);
 
-/// A server of that many with a disk that answers.
+/// One of this many servers, with a disk that responds.
 pub(super) fn with_disk(limits: Limits, servers: usize) -> World {
     let mut world = world_of(limits, servers, &Loaded::default());
     world.disk = Some(Disk::default());
@@ -34,7 +34,7 @@ pub(super) fn world(limits: Limits) -> World {
     world_of(limits, 1, &Loaded::default())
 }
 
-/// One of several servers, and what is on its disk; the others are what the test says.
+/// One of several servers, with this disk content. The test plays the others.
 pub(super) fn world_of(limits: Limits, servers: usize, loaded: &Loaded) -> World {
     world_as(1, limits, servers, loaded)
 }
@@ -42,25 +42,25 @@ pub(super) fn world_of(limits: Limits, servers: usize, loaded: &Loaded) -> World
 /// The `me`-th of several servers.
 pub(super) fn world_as(me: u8, limits: Limits, servers: usize, loaded: &Loaded) -> World {
     let config = Config { limits, ..kit::config(me, u8::try_from(servers).unwrap()) };
-    // Another server draws other ids.
+    // Each server generates different IDs.
     World::new(config, loaded, me.into())
 }
 
 impl World {
-    /// What people have read is written after so long.
+    /// Sets the delay before read markers are written.
     pub(super) fn writes_marks_after(&mut self, ms: u64) {
         let config = Arc::make_mut(&mut self.replica.node.config);
         config.timing.marks_wait = Duration::from_millis(ms);
     }
 
-    /// A link to server `n`, which holds nothing.
+    /// Links server `n`, which holds no events.
     pub(super) fn link(&mut self, n: u8) {
         let link = LinkId(n.into());
         self.give(Input::LinkUp(link, peer(n)));
         self.give(Input::Frame(link, Frame::Vector(Haves { haves: Vec::new() })));
     }
 
-    /// Server `n` has all of this server's events on its disk, but for the last so many.
+    /// Server `n` reports having all of this server's events except the last `but`.
     pub(super) fn has(&mut self, n: u8, but: usize) {
         let log = Log::of(self.replica.node.config.me.origin);
         let entries = &self.disk.as_ref().unwrap().logs[&log];
@@ -77,7 +77,7 @@ impl World {
         self.give(Input::Frame(LinkId(2), Frame::Events(events)));
     }
 
-    /// Everything is on the disk.
+    /// Completes all pending writes.
     pub(super) fn persist_all(&mut self) {
         while self.persist() {
             self.turn();
@@ -89,7 +89,7 @@ impl World {
         self.give(Input::ReadDone(token, rows));
     }
 
-    /// Time passes, and every timer is run.
+    /// Advances time, firing every timer.
     pub(super) fn pass_ms(&mut self, ms: u64) {
         let end = self.now.time + Duration::from_millis(ms);
         while let Some(at) = self.replica.next_deadline().filter(|at| *at <= end) {
@@ -98,7 +98,7 @@ impl World {
         self.now = kit::later(self.now, end.since(self.now.time));
     }
 
-    /// Attaches; what the session was told is taken out. Reads of the attach are left.
+    /// Opens a session and sends the attach. Its disk reads stay pending.
     pub(super) fn attach(&mut self, attach: Attach) -> SessionId {
         let id = self.session();
         self.give(Input::Request(id, Request::Attach(attach)));
@@ -119,12 +119,12 @@ impl World {
         welcome.clone()
     }
 
-    /// Comes again with the account of a welcome.
+    /// Reattaches with the account from a welcome.
     pub(super) fn again(&mut self, welcome: &Welcome, rooms: Vec<Opened>) -> SessionId {
         self.attach(Attach { token: welcome.token.clone(), rooms, nick: None, ..guest("x") })
     }
 
-    /// Asks; the answers are what `take` gives.
+    /// Sends a request. `take` returns the responses.
     pub(super) fn ask(&mut self, id: SessionId, request: Request) {
         self.give(Input::Request(id, request));
     }
@@ -143,7 +143,7 @@ impl World {
         request
     }
 
-    /// What a session was told since, all of it read.
+    /// Drains and returns what a session has received since the last call.
     pub(super) fn take(&mut self, id: SessionId) -> Vec<Arc<Item>> {
         let (mine, others) = std::mem::take(&mut self.told).into_iter().partition(|t| t.0 == id);
         self.told = others;
@@ -175,14 +175,14 @@ pub(super) fn guest(nick: &str) -> Attach {
     }
 }
 
-/// What somebody did in the lobby at that time, as the first event of a log.
+/// An event in the lobby at this time, as the first of a log.
 pub(super) fn first_event(ms: u64, actor: AccountId, body: impl Into<Body>) -> Event {
     let (body, room, mid) = (body.into(), RoomId::public("lobby"), Mid::at(WALL_MS, 1));
     let (kind, body) = (body.kind(), body.encode());
     Event { seq: 1, hlc: Hlc::at_ms(ms), wall_ms: ms, room, actor, mid, kind, body }
 }
 
-/// What is asked of a feature, in a request of that number. The change is named by the same number.
+/// A feature request that uses this number as both its request ID and its change ID.
 pub(super) fn asked<F: Feature>(number: u64, feature: &F) -> Request {
     kit::asked(RequestId(number), Mid::at(WALL_MS, number.into()), feature)
 }
@@ -195,7 +195,7 @@ pub(super) const fn account(account: AccountId) -> Target {
     Target::Account(account)
 }
 
-/// The requests of the acknowledgements among items.
+/// The request IDs of the acknowledgements among these items.
 pub(super) fn acknowledged(items: &[Arc<Item>]) -> Vec<RequestId> {
     let sent = |item: &Arc<Item>| match &**item {
         Item::Sent(sent) => Some(sent.request),

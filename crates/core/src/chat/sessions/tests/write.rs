@@ -1,4 +1,4 @@
-//! What is written for clients, and what not yet.
+//! What is written for clients, and what has to wait.
 
 use super::accounts::{PASSWORD, log_in, register};
 use super::invited::invite;
@@ -12,11 +12,12 @@ use crate::types::id::RoomId;
 use crate::wire::session::Mode;
 
 #[test]
-fn no_way_to_change_something_writes_that_before_all_servers_know_what_it_is() {
+fn no_change_is_written_before_all_servers_support_it() {
     let (mut world, (ann, _), (bob, _)) = owned();
     let link = invite(&mut world, ann, None, 5);
     world.asks(bob, register("bob"));
-    // The same people come to a server that has never seen the other one, and does not wait for it any more.
+    // The same users attach to a server that has never seen its peer and has stopped waiting for
+    // it.
     let mut other = with_disk(Limits::default(), 2);
     other.pass_ms(1600);
     other.replica.chat.rooms = world.replica.chat.rooms.clone();

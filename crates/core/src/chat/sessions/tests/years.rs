@@ -1,4 +1,4 @@
-//! What was read of a room, while years pass and the server is started again every week.
+//! A room's read state over years, with a server restart every week.
 
 use super::deliver::told_by_s2;
 use super::mine::{follow, last, later, mark};
@@ -17,7 +17,7 @@ use crate::wire::session::{Mode, Welcome};
 
 const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1000;
 
-/// One of two servers; ann and bob, who joined its lobby and went.
+/// One of two servers. Ann and bob joined its lobby and disconnected.
 fn lobby() -> (World, [Welcome; 2]) {
     let mut world = with_disk(Limits::default(), 2);
     world.link(2);
@@ -30,7 +30,7 @@ fn lobby() -> (World, [Welcome; 2]) {
     (world, people)
 }
 
-/// A feature is used: servers of the first release cannot come back.
+/// Uses a feature, so that first-release servers cannot rejoin.
 fn use_a_feature(world: &mut World) {
     let (nick, value) = ("ann".into(), vec![3]);
     let change = Change { nick, feature: 1, about: 2, merge: Merge::Last, value };
@@ -39,7 +39,7 @@ fn use_a_feature(world: &mut World) {
     world.turn();
 }
 
-/// The server's next run, so many weeks after the beginning.
+/// Restarts the server this many weeks after the start.
 fn started_again(mut world: World, week: u64) -> World {
     world.now.wall_ms = WALL_MS + week * WEEK_MS;
     let mut config = kit::config(1, 2);
@@ -50,7 +50,8 @@ fn started_again(mut world: World, week: u64) -> World {
     world
 }
 
-/// Ann says something, bob reads it, and that is written; of how many logs is kept what he has read.
+/// Ann sends a message, bob reads it, and the marker is written. Returns how many logs bob's read
+/// state tracks.
 fn reads(world: &mut World, [ann, bob]: &[Welcome; 2], nth: u128) -> usize {
     let [from, to] = [ann, bob].map(|who| world.again(who, Vec::new()));
     world.open(from, "lobby", Mode::Join);
@@ -61,7 +62,8 @@ fn reads(world: &mut World, [ann, bob]: &[Welcome; 2], nth: u128) -> usize {
     Seen::of(&world.replica.chat.rooms, RoomId::public("lobby"), bob.account).len()
 }
 
-/// Bob reads the lobby once a week; the world then, and of how many logs was kept what he had read.
+/// Bob reads the lobby once a week. Returns the final world and the number of logs tracked each
+/// week.
 fn after(weeks: u64) -> (World, [Welcome; 2], Vec<usize>) {
     let (mut world, people) = lobby();
     use_a_feature(&mut world);
@@ -74,14 +76,14 @@ fn after(weeks: u64) -> (World, [Welcome; 2], Vec<usize>) {
 }
 
 #[test]
-fn what_is_kept_of_what_was_read_does_not_grow_with_the_years() {
+fn read_state_does_not_grow_over_years() {
     let (.., kept) = after(104);
     assert_eq!(kept[..6], [1, 2, 3, 4, 5, 5]);
     assert_eq!(kept.iter().max(), Some(&5), "the runs of a month");
 }
 
 #[test]
-fn a_line_that_comes_two_weeks_late_is_new_and_one_that_comes_five_weeks_late_is_not() {
+fn message_two_weeks_late_is_unread_and_five_weeks_late_is_not() {
     let (mut world, [_, bob], _) = after(10);
     let id = world.again(&bob, Vec::new());
     assert_eq!(follow(&mut world, id), ["lobby 0/0 ann: hello", "~done"]);
@@ -90,7 +92,7 @@ fn a_line_that_comes_two_weeks_late_is_new_and_one_that_comes_five_weeks_late_is
 }
 
 #[test]
-fn what_is_said_after_the_clocks_were_months_ahead_is_new() {
+fn message_is_unread_after_clocks_were_months_ahead() {
     let (world, people, _) = after(10);
     let mut world = started_again(world, 40);
     reads(&mut world, &people, 40);
@@ -102,7 +104,7 @@ fn what_is_said_after_the_clocks_were_months_ahead_is_new() {
 }
 
 #[test]
-fn a_line_that_a_clock_far_ahead_has_stamped_stays_read() {
+fn far_future_message_stays_read() {
     let (mut world, people, _) = after(1);
     told_by_s2(&mut world, 1, &[(20 * WEEK_MS, 1, "ahead")]);
     let id = world.again(&people[1], Vec::new());
@@ -118,7 +120,7 @@ fn a_line_that_a_clock_far_ahead_has_stamped_stays_read() {
 }
 
 #[test]
-fn marks_are_kept_as_before_until_no_older_server_can_come_back() {
+fn legacy_marks_are_used_until_older_servers_cannot_return() {
     let (mut world, people) = lobby();
     let (lobby, bob) = (RoomId::public("lobby"), people[1].account);
     let kept = |world: &World| {
@@ -134,7 +136,7 @@ fn marks_are_kept_as_before_until_no_older_server_can_come_back() {
 }
 
 #[test]
-fn no_disk_keeps_the_names_of_marks() {
+fn marker_ids_are_not_indexed_on_disk() {
     let (mut world, people) = lobby();
     use_a_feature(&mut world);
     let names = |world: &World| {
@@ -146,8 +148,8 @@ fn no_disk_keeps_the_names_of_marks() {
     assert_eq!(names(&world), before);
 }
 
-/// What is kept of what bob has read of the tea room, then what counts, and what is kept a minute later: two servers
-/// wrote it at once, this one so many milliseconds after the beginning, the other one after a second.
+/// Two servers write bob's read state concurrently: this one `ms` after the start, the other after
+/// a second. Returns the number of logs stored, in effect, and stored a minute later.
 fn written_at_once(ms: u64) -> [usize; 3] {
     let (mut world, [_, bob]) = lobby();
     use_a_feature(&mut world);
@@ -170,6 +172,6 @@ fn written_at_once(ms: u64) -> [usize; 3] {
 }
 
 #[test]
-fn of_two_servers_that_write_at_once_what_was_read_neither_is_forgotten() {
+fn concurrent_read_state_writes_are_both_preserved() {
     assert_eq!([written_at_once(0), written_at_once(2000)], [[1, 2, 2]; 2]);
 }

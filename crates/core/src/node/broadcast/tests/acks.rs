@@ -1,4 +1,4 @@
-//! Whose disks count, for how much.
+//! Which disks count towards replication.
 
 use super::world::*;
 use crate::config::Config;
@@ -8,7 +8,7 @@ use crate::types::id::{EventId, RoomId, ServerId};
 use crate::types::vector::Vector;
 use crate::wire::frame::{Frame, SERVER_MINOR};
 
-/// How much of what is here is not on that server's disk.
+/// How many of the events held here are missing on that server's disk.
 fn missing_on(world: &World, n: u8) -> u64 {
     world.broadcast.missing_on(&slot(n), &world.broadcast.held())
 }
@@ -31,7 +31,7 @@ fn replicas(world: &World, seq: u64) -> usize {
 }
 
 #[test]
-fn an_event_is_replicated_when_a_majority_of_disks_has_it() {
+fn event_is_replicated_on_a_majority_of_disks() {
     let mut world = written(5);
     let upto = |world: &World| world.broadcast.replicated_upto(log(1));
     assert_eq!((replicas(&world, 1), upto(&world)), (1, 0));
@@ -41,14 +41,14 @@ fn an_event_is_replicated_when_a_majority_of_disks_has_it() {
     assert_eq!((replicas(&world, 1), replicas(&world, 2), upto(&world)), (3, 2, 1));
     world.frame(4, have(&[(1, 2)]));
     assert_eq!((replicas(&world, 1), replicas(&world, 2), upto(&world)), (4, 3, 2));
-    // An older word takes nothing back.
+    // An older announcement does not lower the count.
     world.frame(4, have(&[(1, 1)]));
     assert_eq!(upto(&world), 2);
     assert_eq!(replicas(&world, 3), 0);
 }
 
 #[test]
-fn what_is_pushed_and_not_on_a_disk_does_not_count() {
+fn pushed_but_unsynced_events_do_not_count() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
     world.turn();
@@ -59,7 +59,7 @@ fn what_is_pushed_and_not_on_a_disk_does_not_count() {
 }
 
 #[test]
-fn what_is_held_here_and_at_the_other_end_is_known_before_it_is_on_a_disk() {
+fn held_events_are_known_before_they_are_durable() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 2, 0));
     world.turn();
@@ -69,7 +69,7 @@ fn what_is_held_here_and_at_the_other_end_is_known_before_it_is_on_a_disk() {
 }
 
 #[test]
-fn seven_servers_vote_and_the_others_only_hold() {
+fn only_seven_servers_vote() {
     let mut world = written(9);
     for n in [8, 9, 2, 3] {
         world.frame(n, have(&[(1, 2)]));
@@ -80,7 +80,7 @@ fn seven_servers_vote_and_the_others_only_hold() {
 }
 
 #[test]
-fn what_is_not_known_to_be_everywhere_is_carried_in_tokens() {
+fn tokens_carry_events_not_known_everywhere() {
     let mut world = written(3);
     let all: Vector = [(log(1), 2)].into_iter().collect();
     assert_eq!(world.broadcast.not_everywhere(), all);
@@ -93,7 +93,7 @@ fn what_is_not_known_to_be_everywhere_is_carried_in_tokens() {
 }
 
 #[test]
-fn a_drain_asks_what_of_all_that_is_here_a_disk_lacks() {
+fn drain_counts_all_held_events_missing_on_a_disk() {
     let mut world = World::new(&config(3), &loaded(&[(101, 3)]));
     world.link(2);
     world.frame(2, vector(&[]));
@@ -112,7 +112,7 @@ fn a_drain_asks_what_of_all_that_is_here_a_disk_lacks() {
 }
 
 #[test]
-fn a_drain_asks_of_a_disk_that_was_put_back_for_this_run_alone() {
+fn drain_counts_only_this_run_for_rolled_back_disk() {
     let mut world = World::new(&config(3), &loaded(&[(101, 3)]));
     let put_back = Peer { standing: Standing::RolledBack, ..peer(2) };
     world.broadcast.link_up(put_back, link(2));
@@ -126,7 +126,7 @@ fn a_drain_asks_of_a_disk_that_was_put_back_for_this_run_alone() {
 }
 
 #[test]
-fn a_drain_asks_what_of_this_run_a_disk_lacks() {
+fn drain_counts_own_events_missing_on_a_disk() {
     let mut world = written(2);
     assert_eq!(missing_on(&world, 2), 2);
     world.frame(2, have(&[(1, 1)]));
@@ -137,7 +137,7 @@ fn a_drain_asks_what_of_this_run_a_disk_lacks() {
 }
 
 #[test]
-fn what_live_links_claim_is_what_can_be_had() {
+fn claimed_events_come_from_live_links() {
     let mut world = written(3);
     world.frame(2, have(&[(2, 4), (3, 1)]));
     world.frame(3, have(&[(2, 5)]));
@@ -156,7 +156,7 @@ fn what_live_links_claim_is_what_can_be_had() {
 }
 
 #[test]
-fn a_slot_has_one_holder_and_the_newest_certificate_wins() {
+fn newest_certificate_holds_the_server_name() {
     let mut world = World::linked(&config(2));
     let of =
         |generation, server: u128| Peer { generation, server: ServerId::new(server), ..peer(2) };
@@ -169,7 +169,7 @@ fn a_slot_has_one_holder_and_the_newest_certificate_wins() {
 }
 
 #[test]
-fn what_was_counted_for_a_disk_is_forgotten_when_its_slot_gets_another() {
+fn replaced_disk_loses_its_counts() {
     let mut world = written(2);
     world.frame(2, have(&[(1, 2)]));
     assert_eq!(world.broadcast.replicated_upto(log(1)), 2);
@@ -188,14 +188,14 @@ fn what_was_counted_for_a_disk_is_forgotten_when_its_slot_gets_another() {
         minor: Some(SERVER_MINOR),
     };
     assert_eq!(holders, [&holder(1, 1, 0), &holder(2, 22, 1)]);
-    // The holder is written, and the word of the old disk is not.
+    // The holder is written, but the old disk's announcement is not.
     let (_, batch) = world.broadcast.saving().unwrap();
     assert_eq!(batch.slots, [holder(2, 22, 1)]);
     assert_eq!(batch.disks, []);
 }
 
 #[test]
-fn a_holder_that_comes_again_is_no_news() {
+fn returning_holder_writes_nothing() {
     let mut world = World::linked(&config(2));
     world.broadcast.link_down(world.now, link(2));
     world.link(2);
@@ -208,7 +208,7 @@ fn a_holder_that_comes_again_is_no_news() {
 }
 
 #[test]
-fn what_other_disks_hold_is_written_with_the_next_events_and_counts_after_a_start() {
+fn peer_disk_counts_are_persisted_with_next_events() {
     let mut world = written(2);
     world.frame(2, have(&[(1, 1)]));
     world.frame(2, have(&[(1, 2)]));
@@ -227,7 +227,7 @@ fn what_other_disks_hold_is_written_with_the_next_events_and_counts_after_a_star
 }
 
 #[test]
-fn what_waits_to_be_written_of_other_disks_is_bounded() {
+fn pending_peer_disk_counts_are_bounded() {
     let mut world = World::linked(&config(2));
     for upto in 1..=4097 {
         world.broadcast.set_disk(ServerId::new(2), log(9), upto);
@@ -247,7 +247,7 @@ fn what_waits_to_be_written_of_other_disks_is_bounded() {
 }
 
 #[test]
-fn a_disk_that_was_rolled_back_counts_for_nothing() {
+fn rolled_back_disk_does_not_count() {
     let rolled_back = Loaded { standing: Standing::RolledBack, ..loaded(&[(1, 2)]) };
     let world = World::new(&config(1), &rolled_back);
     assert_eq!(world.broadcast.on_disk_of(&slot(1), log(1)), 0);
@@ -256,7 +256,7 @@ fn a_disk_that_was_rolled_back_counts_for_nothing() {
 }
 
 #[test]
-fn a_sweep_is_written_though_nothing_else_is() {
+fn sweep_alone_triggers_a_write() {
     let mut world = World::linked(&Config { ..config(1) });
     let floors = Floors::new([(RoomId::new(7), 5)].into());
     world.broadcast.sweep(floors.clone(), None);
@@ -271,7 +271,7 @@ fn a_sweep_is_written_though_nothing_else_is() {
 }
 
 #[test]
-fn a_sweep_goes_only_through_what_is_new_below_the_floors() {
+fn sweep_covers_only_newly_expired_range() {
     let mut world = World::linked(&config(1));
     let mut begins_at = |floors: &[(u128, u64)]| {
         let floors = floors.iter().map(|(room, ms)| (RoomId::new(*room), *ms));
@@ -289,7 +289,7 @@ fn a_sweep_goes_only_through_what_is_new_below_the_floors() {
 }
 
 #[test]
-fn an_announcement_is_not_put_off_by_the_next_one() {
+fn announcement_is_not_postponed_by_the_next() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
@@ -319,7 +319,7 @@ fn an_announcement_is_not_put_off_by_the_next_one() {
 }
 
 #[test]
-fn register_writes_that_lost_are_erased_by_what_is_replicated_now() {
+fn compaction_uses_current_replication_state() {
     let mut world = written(3);
     world.frame(2, have(&[(1, 1)]));
     let after = Some(crate::types::time::Key::MAX);

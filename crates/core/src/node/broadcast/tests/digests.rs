@@ -1,4 +1,4 @@
-//! Whether two servers hold the same, by a hash of all that they hold.
+//! Comparing two servers' contents by digest.
 
 use super::world::*;
 use crate::wire::frame::Frame;
@@ -6,7 +6,7 @@ use crate::wire::frame::Frame;
 const NOTHING: [&str; 0] = [];
 
 #[test]
-fn every_so_often_some_link_is_asked_whether_it_holds_the_same() {
+fn digest_is_sent_periodically() {
     let mut world = World::linked(&config(4));
     let mut asked = std::collections::BTreeSet::new();
     for nth in 1..=40 {
@@ -23,7 +23,7 @@ fn every_so_often_some_link_is_asked_whether_it_holds_the_same() {
 }
 
 #[test]
-fn an_equal_digest_says_as_much_as_the_whole_vector() {
+fn equal_digest_replaces_full_vector() {
     let mut world = World::new(&config(2), &loaded(&[(1, 1), (2, 4)]));
     world.link(2);
     assert_eq!(world.turn(), ["to s2: digest"]);
@@ -40,7 +40,7 @@ fn an_equal_digest_says_as_much_as_the_whole_vector() {
 }
 
 #[test]
-fn a_digest_that_answers_an_older_one_counts_for_what_was_asked_then() {
+fn digest_matching_older_request_counts_for_that_state() {
     let mut world = World::new(&config(2), &loaded(&[(2, 1)]));
     world.link(2);
     world.turn();
@@ -56,7 +56,7 @@ fn a_digest_that_answers_an_older_one_counts_for_what_was_asked_then() {
 }
 
 #[test]
-fn an_equal_digest_accuses_nobody_who_announced_more() {
+fn equal_digest_does_not_report_rollback() {
     let mut world = World::new(&config(2), &loaded(&[(2, 1)]));
     world.link(2);
     world.turn();

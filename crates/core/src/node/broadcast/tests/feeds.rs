@@ -1,4 +1,4 @@
-//! Who pushes a log to this server, and who is told to stop.
+//! Choosing and pruning the feeds of a log.
 
 use super::world::*;
 use crate::config::{Config, Feeds, Mesh, Start};
@@ -7,7 +7,7 @@ use crate::wire::frame::{Frame, Lagging, Push};
 
 const NOTHING: [&str; 0] = [];
 
-/// Every server pushes event `seq` of s2, with as many hops.
+/// Each listed server pushes event `seq` of s2 with the given hop count.
 fn flood(world: &mut World, seq: u64, hops: &[(u8, u8)]) -> Vec<String> {
     for (n, hops) in hops {
         world.frame(*n, events(2, seq, seq, *hops));
@@ -17,7 +17,7 @@ fn flood(world: &mut World, seq: u64, hops: &[(u8, u8)]) -> Vec<String> {
 }
 
 #[test]
-fn the_third_feed_is_told_to_stop_at_its_second_copy() {
+fn third_feed_is_pruned_at_second_duplicate() {
     let mut world = World::linked(&config(4));
     let hops = [(2, 0), (3, 1), (4, 1)];
     assert_eq!(flood(&mut world, 1, &hops), NOTHING, "one copy too many may be chance");
@@ -26,7 +26,7 @@ fn the_third_feed_is_told_to_stop_at_its_second_copy() {
     assert_eq!(world.broadcast.counts().prunes, 1);
     assert!(world.broadcast.is_pruned(link(4), log(2)));
     assert!(!world.broadcast.is_pruned(link(3), log(2)));
-    // Frames that were under way are no reason to say it again.
+    // Frames in flight do not trigger another prune.
     for seq in 3..9 {
         assert_eq!(flood(&mut world, seq, &hops), NOTHING);
     }
@@ -38,7 +38,7 @@ fn a_better_feed_displaces_the_worst() {
     let hops = [(3, 1), (4, 2), (2, 0)];
     assert_eq!(flood(&mut world, 1, &hops), NOTHING);
     assert_eq!(flood(&mut world, 2, &hops), ["to s4: prune s2"], "of most hops");
-    // A feed that comes by a longer way now is the worst.
+    // A feed whose path has become longer is now the worst.
     world.link(5);
     let hops = [(2, 0), (3, 3), (5, 1)];
     world.pass_ms(1000);
@@ -47,7 +47,7 @@ fn a_better_feed_displaces_the_worst() {
 }
 
 #[test]
-fn of_two_feeds_of_equal_hops_the_older_stays() {
+fn older_feed_wins_at_equal_hops() {
     let mut world =
         World::linked(&Config { feeds: Feeds::Some(std::num::NonZeroU8::MIN), ..config(3) });
     flood(&mut world, 1, &[(3, 1)]);
@@ -57,13 +57,13 @@ fn of_two_feeds_of_equal_hops_the_older_stays() {
 }
 
 #[test]
-fn copies_that_are_long_apart_are_no_sign_of_a_feed_too_many() {
+fn duplicates_far_apart_do_not_prune() {
     let mut world = World::linked(&config(4));
     for seq in 1..5 {
         assert_eq!(flood(&mut world, seq, &[(2, 0), (3, 1), (4, 1)]), NOTHING);
         world.pass_ms(10_001);
     }
-    // At the end of the window they still are one.
+    // At the end of the window they still do.
     flood(&mut world, 6, &[(4, 1)]);
     let mut world = World::linked(&config(4));
     flood(&mut world, 1, &[(2, 0), (3, 1), (4, 1)]);
@@ -72,12 +72,12 @@ fn copies_that_are_long_apart_are_no_sign_of_a_feed_too_many() {
 }
 
 #[test]
-fn a_link_is_told_to_stop_once_a_second_at_most() {
+fn link_is_pruned_at_most_once_a_second() {
     let mut world = World::linked(&config(4));
     let hops = [(2, 0), (3, 1), (4, 1)];
     flood(&mut world, 1, &hops);
     flood(&mut world, 2, &hops);
-    // It pushes again because it was asked to; and is one too many again.
+    // It pushes again because it was asked to, and is surplus again.
     let again = |world: &mut World, from: u64, ms: u64| {
         world.broadcast.set_health(link(3), LinkState::Suspect, 0);
         world.broadcast.check_feeds(world.now);
@@ -94,7 +94,7 @@ fn a_link_is_told_to_stop_once_a_second_at_most() {
 }
 
 #[test]
-fn whoever_told_us_to_stop_is_not_pushed_to_until_it_asks() {
+fn pruning_peer_gets_no_pushes_until_it_grafts() {
     let mut world = World::linked(&config(3));
     world.frame(3, prune(1));
     world.say();
@@ -103,11 +103,11 @@ fn whoever_told_us_to_stop_is_not_pushed_to_until_it_asks() {
     // One direction and one log only.
     world.frame(2, events(2, 1, 1, 0));
     assert_eq!(world.turn()[0], "to s3: events s2 1..1, 1 hops");
-    // To ask for what is there is not to ask for more.
+    // Requesting existing events does not request pushes.
     world.frame(3, want(1, 1, 1, Push::Unchanged));
     assert_eq!(world.turn(), ["to s3: range s1 1..1, done"]);
     assert!(!world.broadcast.pushes(link(3), log(1)));
-    // To ask for nothing but to be pushed to: `to` is below `from`.
+    // A `to` below `from` requests only pushes.
     world.frame(3, want(1, 2, 1, Push::Start));
     assert_eq!(world.turn(), NOTHING);
     assert!(world.broadcast.pushes(link(3), log(1)));
@@ -116,7 +116,7 @@ fn whoever_told_us_to_stop_is_not_pushed_to_until_it_asks() {
     assert_eq!(world.turn()[0], "to s2 s3: events s1 2..3, 0 hops");
 }
 
-/// s1 of four, which told s4 to stop.
+/// s1 of four, which has pruned s4.
 fn pruned() -> World {
     let mut world = World::linked(&config(4));
     let hops = [(2, 0), (3, 1), (4, 1)];
@@ -127,19 +127,19 @@ fn pruned() -> World {
 }
 
 #[test]
-fn a_lost_feed_is_replaced_though_nothing_is_missing() {
+fn lost_feed_is_replaced_proactively() {
     let mut world = pruned();
     world.broadcast.link_down(world.now, link(3));
     assert_eq!(world.turn(), ["to s4: want s2 3..2, and push"]);
     assert_eq!(world.broadcast.counts().wants, 1);
     assert!(!world.broadcast.is_pruned(link(4), log(2)));
-    // Two are left, both push.
+    // Two links are left, and both push.
     world.broadcast.check_feeds(world.now);
     assert_eq!(world.turn(), NOTHING);
 }
 
 #[test]
-fn a_feed_that_fell_silent_is_replaced_once_a_second_at_most() {
+fn silent_feed_is_replaced_at_most_once_a_second() {
     let mut world = pruned();
     world.broadcast.check_feeds(world.now);
     assert_eq!(world.turn(), NOTHING, "two push: enough");
@@ -150,7 +150,7 @@ fn a_feed_that_fell_silent_is_replaced_once_a_second_at_most() {
     world.broadcast.set_health(link(4), LinkState::Up, 0);
     world.broadcast.check_feeds(world.now);
     assert_eq!(world.turn(), ["to s4: want s2 3..2, and push"]);
-    // It is told to stop again, and so are those after it: each second one is asked.
+    // It is pruned again, as are those after it, and one is grafted each second.
     world.broadcast.set_health(link(3), LinkState::Up, 0);
     world.pass_ms(999);
     flood(&mut world, 3, &[(4, 1)]);
@@ -161,7 +161,7 @@ fn a_feed_that_fell_silent_is_replaced_once_a_second_at_most() {
 }
 
 #[test]
-fn nobody_is_asked_to_push_what_this_server_makes_itself() {
+fn own_log_is_never_grafted() {
     let mut world = World::linked(&config(4));
     world.say();
     world.settle();
@@ -175,7 +175,7 @@ fn nobody_is_asked_to_push_what_this_server_makes_itself() {
 }
 
 #[test]
-fn of_two_that_could_push_the_maker_is_asked_then_the_nearest() {
+fn graft_prefers_origin_then_nearest() {
     let asked = |gone: u8, rtts: &[(u8, u64)]| {
         let mut world = World::linked(&config(6));
         for n in 2..=6 {
@@ -195,7 +195,7 @@ fn of_two_that_could_push_the_maker_is_asked_then_the_nearest() {
 }
 
 #[test]
-fn whoever_dropped_its_queue_for_us_counts_as_told_to_stop() {
+fn lagging_peer_counts_as_pruned() {
     let mut world = World::linked(&config(4));
     flood(&mut world, 1, &[(2, 0), (3, 1)]);
     world.frame(3, Frame::Lagging(Lagging {}));
@@ -208,10 +208,10 @@ fn whoever_dropped_its_queue_for_us_counts_as_told_to_stop() {
 }
 
 #[test]
-fn a_log_that_begins_after_a_queue_was_dropped_is_asked_of_that_link_too() {
+fn log_started_after_queue_drop_is_grafted_too() {
     let mut world = World::linked(&config(3));
     world.frame(2, Frame::Lagging(Lagging {}));
-    // The first of this log was in that queue, for all we know.
+    // The start of this log may have been in that queue.
     world.frame(3, events(101, 1, 1, 1));
     world.settle();
     assert!(world.broadcast.is_pruned(link(2), log(101)));
@@ -222,7 +222,7 @@ fn a_log_that_begins_after_a_queue_was_dropped_is_asked_of_that_link_too() {
 }
 
 #[test]
-fn a_link_that_comes_again_is_pushed_to_and_may_push() {
+fn reconnected_link_pushes_in_both_directions() {
     let mut world = pruned();
     world.frame(4, prune(1));
     world.broadcast.link_down(world.now, link(4));
@@ -231,9 +231,9 @@ fn a_link_that_comes_again_is_pushed_to_and_may_push() {
     assert!(!world.broadcast.is_pruned(link(4), log(2)));
 }
 
-/// A mesh that everybody knows begins without floods: who pushes what is planned.
+/// A known mesh starts without floods, because the feeds are planned.
 #[test]
-fn a_planned_mesh_pushes_each_log_once_for_each_feed() {
+fn planned_mesh_pushes_each_log_once_per_feed() {
     for servers in 2..=6u8 {
         for feeds in 1..=3u8 {
             let planned = |me: u8| {
@@ -262,7 +262,7 @@ fn a_planned_mesh_pushes_each_log_once_for_each_feed() {
                     assert!(pushing.contains(&maker), "{what}");
                     let most = usize::from(feeds.min(servers - 1));
                     assert_eq!(pushing.len(), most, "{what}, {feeds} feeds");
-                    // Both ends of a link know it: the receiver expects those, and no others.
+                    // Both ends know the plan, so the receiver expects exactly those feeds.
                     let world = &worlds[usize::from(to) - 1];
                     let declines = |n: u8| world.broadcast.declines(link(n), log(maker));
                     let expected: Vec<u8> =
@@ -286,9 +286,9 @@ fn a_server_outside_the_plan_is_pushed_everything() {
     assert!(world.broadcast.pushes(link(9), log(1)) && world.broadcast.pushes(link(2), log(9)));
 }
 
-/// A log that was asked for before its maker's link came up goes on as it was asked for.
+/// A log that was requested before its origin's link came up keeps being pushed.
 #[test]
-fn the_plan_takes_nothing_from_those_who_asked() {
+fn plan_preserves_earlier_grafts() {
     let mesh = Mesh { start: Start::Pruned, ..Mesh::default() };
     let one = Feeds::Some(std::num::NonZeroU8::MIN);
     let mut world = World::new(&Config { feeds: one, mesh, ..config(3) }, &loaded(&[]));
@@ -297,7 +297,7 @@ fn the_plan_takes_nothing_from_those_who_asked() {
     world.frame(3, want(2, 1, 1, Push::Start));
     world.link(2);
     assert!(world.broadcast.pushes(link(3), log(2)));
-    // Also if nobody had told of it here; until it has enough.
+    // This also holds if the log was unknown here, until the peer prunes it.
     for enough in [false, true] {
         let mut world = World::new(&Config { feeds: one, mesh, ..config(3) }, &loaded(&[]));
         world.link(3);
@@ -308,7 +308,7 @@ fn the_plan_takes_nothing_from_those_who_asked() {
         world.link(2);
         assert_eq!(world.broadcast.pushes(link(3), log(2)), !enough);
     }
-    // And who was seen to push it is expected to.
+    // A link that was seen to push the log is expected to continue.
     let mut world = World::new(&Config { feeds: one, mesh, ..config(3) }, &loaded(&[]));
     world.link(3);
     world.frame(3, events(2, 1, 1, 1));
@@ -317,7 +317,7 @@ fn the_plan_takes_nothing_from_those_who_asked() {
 }
 
 #[test]
-fn a_link_that_is_gone_leaves_its_place_among_the_feeds_and_no_other() {
+fn lost_link_removes_only_its_own_feed() {
     let mut world = World::linked(&config(5));
     flood(&mut world, 1, &[(2, 0), (3, 1)]);
     world.broadcast.link_down(world.now, link(3));
@@ -332,7 +332,7 @@ fn a_link_that_is_gone_leaves_its_place_among_the_feeds_and_no_other() {
 }
 
 #[test]
-fn with_all_feeds_nobody_is_told_to_stop() {
+fn unlimited_feeds_are_never_pruned() {
     let mut world = World::linked(&Config { feeds: Feeds::All, ..config(6) });
     for seq in 1..5 {
         for n in 2..=6 {
@@ -345,7 +345,7 @@ fn with_all_feeds_nobody_is_told_to_stop() {
 
 #[test]
 #[should_panic(expected = "no more feeds than configured")]
-fn a_feed_too_many_breaks_a_rule() {
+fn surplus_feed_violates_invariant() {
     let mut world = World::linked(&config(2));
     world.frame(2, events(2, 1, 1, 0));
     world.broadcast.logs[&log(2)].feeding.assert_invariants(0);

@@ -1,4 +1,4 @@
-//! Logs with two contents, and runs that go on twice.
+//! Forked logs and duplicated runs.
 
 use super::world::*;
 use crate::io::Output;
@@ -8,7 +8,7 @@ use crate::wire::frame::{Events, Frame, Logs};
 const NOTHING: [&str; 0] = [];
 
 #[test]
-fn a_log_of_which_two_contents_were_seen_is_neither_taken_nor_given() {
+fn forked_log_is_neither_accepted_nor_served() {
     let mut world = World::linked(&config(3));
     world.frame(3, events(2, 1, 3, 1));
     world.settle();
@@ -17,7 +17,7 @@ fn a_log_of_which_two_contents_were_seen_is_neither_taken_nor_given() {
         Frame::Events(Events { log, base: seq, hops: 0, events, chain })
     };
     let mut early = world.branch();
-    // Another content under a number that is held: told by the chain at its end.
+    // Different content under a held number, detected by the frame's final chain value.
     world.frame(2, other(3, 5));
     let lines = ["log Error: FORK", "to s2: forked s2"];
     assert_eq!(world.turn(), lines, "the maker hears of it");
@@ -38,7 +38,7 @@ fn a_log_of_which_two_contents_were_seen_is_neither_taken_nor_given() {
 }
 
 #[test]
-fn what_waited_is_held_against_the_chain_it_came_with() {
+fn buffered_events_are_verified_against_their_chain() {
     let mut world = World::linked(&config(2));
     let (log, events_) = (log(2), vec![event(2, 2)]);
     world.frame(2, Frame::Events(Events { log, base: 2, hops: 0, events: events_, chain: 5 }));
@@ -48,7 +48,7 @@ fn what_waited_is_held_against_the_chain_it_came_with() {
 }
 
 #[test]
-fn events_of_this_run_that_it_never_made_show_a_clone() {
+fn foreign_events_of_own_run_reveal_a_clone() {
     let clone = |frame: Frame| {
         let mut world = World::linked(&config(2));
         world.frame(2, frame.clone());
@@ -59,7 +59,7 @@ fn events_of_this_run_that_it_never_made_show_a_clone() {
     };
     assert!(clone(events(1, 1, 1, 1)));
     assert!(clone(have(&[(1, 1)])));
-    // Or somebody says so; of another's log that says nothing.
+    // A peer can also report it. A report about another server's log is ignored.
     let forked = |n| Frame::Forked(Logs { logs: vec![log(n)] });
     assert!(clone(forked(1)));
     let mut world = World::linked(&config(2));
@@ -69,7 +69,7 @@ fn events_of_this_run_that_it_never_made_show_a_clone() {
 }
 
 #[test]
-fn the_maker_of_a_forked_log_is_told_when_it_comes_up() {
+fn origin_of_forked_log_is_notified_on_link_up() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_down(world.now, link(2));
     world.frame(3, events(2, 1, 1, 1));
@@ -89,7 +89,7 @@ fn the_maker_of_a_forked_log_is_told_when_it_comes_up() {
 }
 
 #[test]
-fn copies_of_what_is_held_are_no_fork_whoever_made_it() {
+fn identical_copies_are_no_fork() {
     let mut world = World::linked(&config(3));
     (0..3).for_each(|_| world.say());
     world.frame(2, events(2, 1, 3, 0));
@@ -103,7 +103,7 @@ fn copies_of_what_is_held_are_no_fork_whoever_made_it() {
 }
 
 #[test]
-fn a_forked_log_gives_up_what_waited_and_the_others_keep_it() {
+fn fork_clears_only_its_own_buffer() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
     world.frame(2, events(2, 5, 6, 0));
@@ -118,7 +118,7 @@ fn a_forked_log_gives_up_what_waited_and_the_others_keep_it() {
 }
 
 #[test]
-fn whoever_reads_of_a_fork_is_told_whose_machine_is_twofold() {
+fn fork_log_message_names_the_cloned_server() {
     let told = |frame: Frame| {
         let mut world = World::linked(&config(2));
         world.frame(2, events(2, 1, 1, 0));
@@ -137,7 +137,7 @@ fn whoever_reads_of_a_fork_is_told_whose_machine_is_twofold() {
 }
 
 #[test]
-fn an_announcement_of_another_content_is_a_fork() {
+fn announcement_with_different_chain_is_a_fork() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 3, 0));
     world.settle();
@@ -159,8 +159,7 @@ fn an_announcement_of_another_content_is_a_fork() {
     assert!(!world.broadcast.is_forked(log(2)));
 }
 
-/// What two servers log when they link, the first holding three events of a run that is over, and the
-/// other as many.
+/// What two servers log when they link, each holding three events of a finished run.
 fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
     let side = |me: u8, chain: u64| {
         let mut config = config(3);
@@ -174,7 +173,7 @@ fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
     sides[0].link(2);
     sides[1].link(1);
     let mut logged = [Vec::new(), Vec::new()];
-    // A digest, a vector or a digest in answer, and nothing more.
+    // A digest, a vector or a digest in response, and nothing more.
     for _ in 0..4 {
         for at in 0..2 {
             let said: Vec<Output> =
@@ -201,7 +200,7 @@ fn logged_by_both(chain_here: u64, chain_there: u64) -> [Vec<String>; 2] {
 }
 
 #[test]
-fn logs_of_one_length_and_two_contents_are_found_when_their_servers_link() {
+fn fork_of_equal_length_is_detected_on_link_up() {
     assert_eq!(logged_by_both(5, 5), [NOTHING; 2].map(Vec::from));
     assert_eq!(logged_by_both(5, 6), [["FORK"], ["FORK"]]);
 }

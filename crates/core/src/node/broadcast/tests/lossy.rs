@@ -1,4 +1,4 @@
-//! Links that lose frames without a word.
+//! Links that lose frames silently.
 
 use super::world::*;
 use crate::config::{Config, Links, Mesh};
@@ -6,7 +6,7 @@ use crate::wire::frame::Class;
 
 const NOTHING: [&str; 0] = [];
 
-/// s1 of three over such links, with one own event on its disk, pushed and lost on the way.
+/// s1 of three on lossy links, with one own event that is on its disk but was lost when pushed.
 fn lossy() -> World {
     let mesh = Mesh { links: Links::Lossy, ..Mesh::default() };
     let mut world = World::new(&Config { mesh, ..config(3) }, &loaded(&[]));
@@ -21,7 +21,7 @@ fn lossy() -> World {
 }
 
 #[test]
-fn news_travels_alone_when_nobody_says_anything_and_then_no_more() {
+fn news_is_sent_once_when_idle() {
     let mut world = lossy();
     assert_eq!(world.pass_ms(24), NOTHING, "a quarter of the tick");
     assert_eq!(world.pass_ms(1), ["25 ms: to s2: have s1 1", "25 ms: to s3: have s1 1"]);
@@ -33,7 +33,7 @@ fn news_travels_alone_when_nobody_says_anything_and_then_no_more() {
 }
 
 #[test]
-fn a_server_that_links_is_told_all_that_there_is() {
+fn new_link_gets_full_announcement() {
     let mesh = Mesh { links: Links::Lossy, ..Mesh::default() };
     let mut world = World::new(&Config { mesh, ..config(3) }, &loaded(&[(1, 2), (2, 1)]));
     world.link(2);
@@ -42,20 +42,20 @@ fn a_server_that_links_is_told_all_that_there_is() {
 }
 
 #[test]
-fn anything_said_takes_the_whole_along() {
+fn every_frame_carries_full_announcement() {
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(2, events(2, 1, 1, 0));
     let lines = ["to s3: events s2 1..1, 1 hops", "to s3: have s1 1", "write s2 1"];
     assert_eq!(world.turn(), lines);
     world.persist();
-    // s2 made it and is told at once; s3 at its tick.
+    // s2 is the origin and is notified immediately. s3 is notified at its tick.
     assert_eq!(world.pass_ms(0), ["100 ms: to s2: have s1 1, s2 1"]);
     assert_eq!(world.pass_ms(100), ["125 ms: to s3: have s1 1, s2 1"]);
 }
 
 #[test]
-fn whoever_says_something_that_lacks_what_is_here_is_told_again_with_own_events() {
+fn lagging_peer_gets_own_events_again() {
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(3, have(&[(1, 1)]));
@@ -74,12 +74,12 @@ fn whoever_says_something_that_lacks_what_is_here_is_told_again_with_own_events(
 }
 
 #[test]
-fn whoever_shows_nothing_for_long_may_be_cut_off_and_is_probed() {
+fn long_silent_peer_is_probed() {
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(3, have(&[(1, 1)]));
     let suspect = |world: &World| world.broadcast.rank(link(2), log(3)).0;
-    // Two links: each half second one of those who owe a proof.
+    // With two links, one peer that owes a proof is probed every half second.
     let probes = |said: Vec<String>| -> Vec<String> {
         said.into_iter().filter(|line| line.contains("have")).collect()
     };
@@ -90,7 +90,7 @@ fn whoever_shows_nothing_for_long_may_be_cut_off_and_is_probed() {
     assert!(suspect(&world));
     let said = probes(world.pass_ms(10_000));
     assert!(said.len() >= 20 && said.iter().all(|line| line.contains("to s2: have")), "{said:?}");
-    // A word that shows less is no proof.
+    // An announcement that shows less is no proof.
     world.frame(2, have(&[]));
     assert!(suspect(&world));
     world.frame(2, have(&[(1, 1)]));
@@ -100,7 +100,7 @@ fn whoever_shows_nothing_for_long_may_be_cut_off_and_is_probed() {
 }
 
 #[test]
-fn a_link_that_is_always_a_little_behind_proves_enough() {
+fn slightly_lagging_link_proves_enough() {
     let mut world = lossy();
     world.frame(3, have(&[(1, 1)]));
     for seq in 1..=10 {
@@ -119,7 +119,7 @@ fn a_link_that_is_always_a_little_behind_proves_enough() {
 }
 
 #[test]
-fn a_feed_that_may_be_cut_off_is_replaced() {
+fn suspect_feed_is_replaced() {
     let mut world = lossy();
     world.pass_ms(100);
     world.frame(2, have(&[(1, 1)]));
@@ -140,7 +140,7 @@ fn a_feed_that_may_be_cut_off_is_replaced() {
 }
 
 #[test]
-fn only_a_word_of_what_somebody_has_shows_what_it_lacks() {
+fn only_a_have_reveals_missing_events() {
     let mut world = lossy();
     world.pass_ms(100); // s2 was told again
     world.frame(3, events(3, 1, 1, 0));
@@ -153,12 +153,12 @@ fn only_a_word_of_what_somebody_has_shows_what_it_lacks() {
 }
 
 #[test]
-fn a_sign_has_only_those_told_again_whose_last_word_is_not_on_its_way() {
+fn heal_fanout_skips_peers_with_response_in_flight() {
     let mut world = lossy();
     world.pass_ms(150); // s2 was told again at 100 ms
     world.frame(3, have(&[]));
     assert_eq!(world.turn(), ["to s3: range s1 1..1, done", "to s3: have s1 1"]);
-    // A while later it would have said so.
+    // A little later its response would have arrived.
     let mut world = lossy();
     world.pass_ms(200);
     world.broadcast.wrote(link(2), Class::CatchUp, COST);
@@ -168,7 +168,7 @@ fn a_sign_has_only_those_told_again_whose_last_word_is_not_on_its_way() {
 }
 
 #[test]
-fn an_own_event_that_should_be_there_is_told_again_though_a_proof_was_given_lately() {
+fn overdue_own_event_is_resent_despite_recent_proof() {
     let mut world = lossy();
     world.frame(3, have(&[(1, 1)]));
     let say = |world: &mut World, at: u64| {
@@ -194,7 +194,7 @@ fn an_own_event_that_should_be_there_is_told_again_though_a_proof_was_given_late
 }
 
 #[test]
-fn whoever_lacks_what_others_made_is_told_again_too() {
+fn peer_lacking_foreign_events_is_updated_too() {
     let mut world = lossy();
     world.frame(3, events(3, 1, 1, 0));
     world.turn();
@@ -209,7 +209,7 @@ fn whoever_lacks_what_others_made_is_told_again_too() {
 }
 
 #[test]
-fn a_proof_is_owed_since_the_first_event_that_is_not_proven() {
+fn proof_is_owed_since_first_unconfirmed_event() {
     let mut world = lossy();
     world.frame(3, have(&[(1, 1)]));
     let suspect = |world: &World| world.broadcast.rank(link(2), log(3)).0;
@@ -224,7 +224,7 @@ fn a_proof_is_owed_since_the_first_event_that_is_not_proven() {
     assert!(!suspect(&world));
     world.pass_ms(1);
     assert!(suspect(&world), "two seconds after the first");
-    // Who has shown to have all owes nothing.
+    // A peer that has confirmed everything owes nothing.
     let mut world = lossy();
     for n in [2, 3] {
         world.frame(n, have(&[(1, 5), (2, 1)]));

@@ -1,4 +1,4 @@
-//! Pushing events, writing them, and saying what is on the disk.
+//! Pushing, persisting and announcing events.
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ fn an_own_event_is_pushed_to_all_then_written_then_announced() {
 }
 
 #[test]
-fn one_write_is_under_way_and_the_next_gathers() {
+fn next_batch_accumulates_during_write() {
     let mut world = World::linked(&config(1));
     world.say();
     assert_eq!(world.turn(), ["write s1 1"]);
@@ -56,7 +56,7 @@ fn one_write_is_under_way_and_the_next_gathers() {
 }
 
 #[test]
-fn much_that_gathered_is_written_in_parts() {
+fn large_backlog_is_written_in_parts() {
     let mut world = World::linked(&config(1));
     for seq in 1..=500 {
         let body = vec![0; BODY_BYTES_MAX];
@@ -72,18 +72,18 @@ fn much_that_gathered_is_written_in_parts() {
 }
 
 #[test]
-fn a_pushed_event_goes_on_to_all_but_its_sender_and_its_maker() {
+fn pushed_event_is_forwarded_except_to_sender_and_origin() {
     let mut world = World::linked(&config(4));
     world.frame(3, events(2, 1, 2, 1));
     assert_eq!(world.broadcast.take_received(), [event(2, 1).hlc, event(2, 2).hlc]);
     assert_eq!(world.broadcast.take_received(), [] as [Hlc; 0]);
     assert_eq!(world.turn(), ["to s4: events s2 1..2, 2 hops", "write s2 1, s2 2"]);
 
-    // Copies are told apart by their numbers alone, and pushed no further.
+    // Duplicates are recognized by number and not forwarded.
     world.frame(4, events(2, 1, 2, 1));
     assert_eq!(world.turn(), NOTHING);
     assert_eq!(world.broadcast.counts().duplicates, 2);
-    // Of a frame that is half new only the new half is.
+    // Only the new half of a partly known frame is forwarded.
     world.frame(2, events(2, 2, 3, 0));
     assert_eq!(world.broadcast.counts().duplicates, 3);
     assert_eq!(world.turn(), ["to s3 s4: events s2 3..3, 1 hops"]);
@@ -91,7 +91,7 @@ fn a_pushed_event_goes_on_to_all_but_its_sender_and_its_maker() {
 }
 
 #[test]
-fn what_a_link_has_is_not_pushed_to_it() {
+fn events_a_peer_has_are_not_pushed() {
     let mut world = World::linked(&config(4));
     world.frame(4, have(&[(2, 1)]));
     world.frame(3, events(2, 1, 1, 1));
@@ -101,14 +101,14 @@ fn what_a_link_has_is_not_pushed_to_it() {
 }
 
 #[test]
-fn the_log_s_own_server_hears_at_once_what_is_on_the_disk_and_others_at_their_tick() {
+fn origin_is_acknowledged_immediately_and_others_at_their_tick() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
     assert_eq!(world.turn(), ["to s3: events s2 1..1, 1 hops", "write s2 1"]);
     world.persist();
     assert_eq!(world.pass_ms(0), ["0 ms: to s2: have s2 1"]);
     world.pass_ms(50);
-    // What goes to a link anyway in the second half of the tick takes the announcement along.
+    // The announcement is piggybacked on any frame in the second half of the tick.
     world.say();
     let lines = ["to s2 s3: events s1 1..1, 0 hops", "to s3: have s2 1", "write s1 1"];
     assert_eq!(world.turn(), lines);
@@ -116,7 +116,7 @@ fn the_log_s_own_server_hears_at_once_what_is_on_the_disk_and_others_at_their_ti
 }
 
 #[test]
-fn whoever_hears_of_its_own_log_at_once_hears_of_the_others_at_their_tick() {
+fn immediate_ack_covers_only_the_peers_own_log() {
     let mut world = World::linked(&config(3));
     world.frame(3, events(3, 1, 1, 0));
     world.settle();
@@ -131,7 +131,7 @@ fn whoever_hears_of_its_own_log_at_once_hears_of_the_others_at_their_tick() {
 }
 
 #[test]
-fn one_announcement_tells_of_all_that_was_said_in_half_a_tick() {
+fn one_announcement_covers_half_a_tick() {
     let mut world = World::linked(&config(3));
     let mut told = Vec::new();
     for seq in 1..=40 {
@@ -146,7 +146,7 @@ fn one_announcement_tells_of_all_that_was_said_in_half_a_tick() {
 }
 
 #[test]
-fn many_events_leave_in_frames_of_bounded_bytes() {
+fn pushed_frames_have_bounded_size() {
     let mut world = World::linked(&config(2));
     let most = crate::wire::frame::EVENTS_BYTES_MAX / COST;
     (0..=most).for_each(|_| world.say());
@@ -159,20 +159,20 @@ fn many_events_leave_in_frames_of_bounded_bytes() {
 }
 
 #[test]
-fn the_death_of_a_server_is_answered_with_all_that_it_pushed() {
+fn dead_servers_events_are_announced_immediately() {
     let mut world = World::linked(&config(4));
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
     world.pass_ms(200);
     world.broadcast.link_down(world.now, link(2));
     assert_eq!(world.turn(), ["to s3: have s2 1", "to s4: have s2 1"]);
-    // Of a server that made nothing there is nothing to say.
+    // Nothing is announced for a server without events.
     world.broadcast.link_down(world.now, link(3));
     assert_eq!(world.turn(), NOTHING);
 }
 
 #[test]
-fn a_link_too_slow_for_what_is_pushed_is_told_so_and_pushed_nothing_more() {
+fn slow_link_is_notified_and_muted() {
     let limits = Limits { live_queue_bytes: 2 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(3) });
     world.say();
@@ -201,7 +201,7 @@ fn a_link_too_slow_for_what_is_pushed_is_told_so_and_pushed_nothing_more() {
 }
 
 #[test]
-fn presence_takes_announcements_along() {
+fn announcements_piggyback_on_presence() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 1, 1, 0));
     world.turn();
@@ -220,7 +220,7 @@ fn presence_takes_announcements_along() {
 }
 
 #[test]
-fn what_the_disk_held_at_the_start_is_held_and_announced() {
+fn events_loaded_at_startup_are_announced() {
     let loaded = loaded(&[(1, 2), (2, 3)]);
     let mut world = World::new(&config(2), &loaded);
     assert_eq!(world.broadcast.next_seq(), 3);
@@ -234,7 +234,7 @@ fn what_the_disk_held_at_the_start_is_held_and_announced() {
 }
 
 #[test]
-fn a_server_of_unknown_logs_knows_them_when_they_are_named() {
+fn unknown_logs_become_known_when_named() {
     let mut world = World::new(&config(3), &Loaded::default());
     assert!(world.broadcast.knows(log(1)) && !world.broadcast.knows(log(2)));
     world.link(2);
@@ -245,7 +245,7 @@ fn a_server_of_unknown_logs_knows_them_when_they_are_named() {
 
 #[test]
 #[should_panic(expected = "unsaved bytes are counted")]
-fn bytes_that_are_not_counted_break_a_rule() {
+fn uncounted_bytes_violate_invariant() {
     let mut world = World::linked(&config(2));
     world.broadcast.writing.bytes += 1;
     world.broadcast.assert_invariants();

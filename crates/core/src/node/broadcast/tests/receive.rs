@@ -1,4 +1,4 @@
-//! Taking events in: what came too early waits for its turn, and what cannot be is refused.
+//! Receiving events: early ones are buffered and invalid ones are rejected.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ use crate::wire::frame::{Class, Events, Frame, Range};
 const NOTHING: [&str; 0] = [];
 
 #[test]
-fn events_before_their_predecessors_wait_for_them() {
+fn early_events_wait_for_predecessors() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 3, 4, 0));
     world.frame(2, events(2, 6, 6, 0));
@@ -29,7 +29,7 @@ fn events_before_their_predecessors_wait_for_them() {
 }
 
 #[test]
-fn what_waits_is_bounded_by_number_and_by_bytes() {
+fn buffer_is_bounded_by_count_and_bytes() {
     let of = |limits: Limits| {
         let mut world = World::linked(&crate::config::Config { limits, ..config(3) });
         world.frame(2, events(2, 2, 9, 0));
@@ -47,7 +47,7 @@ fn what_waits_is_bounded_by_number_and_by_bytes() {
 }
 
 #[test]
-fn an_event_that_came_early_twice_is_counted_once() {
+fn duplicate_early_event_is_counted_once() {
     let limits = Limits { buffer_bytes: 3 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(3) });
     for _ in 0..5 {
@@ -60,7 +60,7 @@ fn an_event_that_came_early_twice_is_counted_once() {
 }
 
 #[test]
-fn a_full_disk_queue_takes_nothing_more_and_asks_later() {
+fn full_write_queue_drops_events_and_requests_later() {
     let limits = Limits { unsaved_bytes: 2 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(2) });
     world.say();
@@ -80,7 +80,7 @@ fn a_full_disk_queue_takes_nothing_more_and_asks_later() {
 }
 
 #[test]
-fn events_that_cannot_be_are_a_breach() {
+fn invalid_events_are_a_protocol_violation() {
     let frame = |base: u64, seqs: &[u64]| {
         let events = seqs.iter().map(|seq| event(2, *seq)).collect();
         Frame::Events(Events { log: log(2), base, hops: 0, events, chain: 0 })
@@ -120,7 +120,7 @@ fn frames_of_a_link_that_is_down_change_nothing() {
 }
 
 #[test]
-fn what_waited_and_came_again_with_its_predecessors_is_dropped() {
+fn buffered_duplicates_are_dropped() {
     let mut world = World::linked(&config(3));
     world.frame(2, events(2, 3, 3, 0));
     world.frame(2, events(2, 1, 4, 0));

@@ -1,4 +1,4 @@
-//! What is missing, and asking for it: when, whom, and when again.
+//! Requesting missing events: timing, choice of peer and retries.
 
 use std::sync::Arc;
 
@@ -10,18 +10,18 @@ use crate::wire::frame::{Frame, HAVES_MAX, Haves, Lagging, Push};
 
 const NOTHING: [&str; 0] = [];
 
-/// When something was said first, in milliseconds.
+/// The times at which a frame was sent, in milliseconds.
 fn moments(lines: &[String], what: &str) -> Vec<u64> {
     let said = lines.iter().filter(|line| line.contains(what));
     said.map(|line| line.split(' ').next().unwrap().parse().unwrap()).collect()
 }
 
 #[test]
-fn what_is_announced_and_not_pushed_is_asked_for_after_a_while() {
+fn announced_but_unpushed_events_are_requested() {
     let mut world = World::linked(&config(4));
     world.frame(2, have(&[(2, 3)]));
     assert_eq!(world.pass_ms(49), NOTHING);
-    // More of it later does not put the moment off; less of it takes nothing back.
+    // Announcing more does not postpone the request, and announcing less does not cancel it.
     world.frame(3, have(&[(2, 4)]));
     world.frame(3, have(&[(2, 2)]));
     assert_eq!(world.broadcast.lag(), 4);
@@ -30,7 +30,7 @@ fn what_is_announced_and_not_pushed_is_asked_for_after_a_while() {
     assert_eq!(world.pass_ms(1), ["50 ms: to s2: want s2 1..3, and push"], "of its maker");
     world.frame(2, range(2, 1, 3, true));
     assert_eq!(world.turn(), ["to s4: events s2 1..3, 255 hops", "write s2 1, s2 2, s2 3"]);
-    // What came is behind still, until it is on the disk.
+    // Received events count as lag until they are on disk.
     assert_eq!((world.broadcast.lag(), world.broadcast.missing()), (4, 1));
     assert_eq!((world.broadcast.behind(link(2)), world.broadcast.behind(link(3))), (3, 4));
     world.settle();
@@ -39,7 +39,7 @@ fn what_is_announced_and_not_pushed_is_asked_for_after_a_while() {
 }
 
 #[test]
-fn what_comes_in_time_is_not_asked_for() {
+fn timely_events_are_not_requested() {
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 2)]));
     world.pass_ms(30);
@@ -52,7 +52,7 @@ fn what_comes_in_time_is_not_asked_for() {
 }
 
 #[test]
-fn what_is_announced_while_some_of_it_comes_has_a_time_of_its_own() {
+fn later_announcement_gets_its_own_timeout() {
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 1)]));
     world.pass_ms(30);
@@ -72,7 +72,7 @@ fn what_is_announced_while_some_of_it_comes_has_a_time_of_its_own() {
 }
 
 #[test]
-fn what_a_new_link_holds_is_asked_for_at_once() {
+fn new_links_events_are_requested_immediately() {
     let mut world = World::new(&config(2), &loaded(&[]));
     world.link(2);
     world.turn();
@@ -82,13 +82,13 @@ fn what_a_new_link_holds_is_asked_for_at_once() {
 }
 
 #[test]
-fn a_hole_is_asked_of_whoever_showed_it() {
+fn hole_is_requested_from_link_that_revealed_it() {
     let mut world = World::linked(&config(3));
     world.frame(3, events(2, 3, 3, 1));
     assert_eq!(world.pass_ms(19), NOTHING);
     world.frame(2, events(2, 4, 4, 1));
     assert_eq!(world.pass_ms(1), ["20 ms: to s3: want s2 1..3, and push"]);
-    // And if that link is gone, at once of another.
+    // If that link is gone, another is asked immediately.
     let mut world = World::linked(&config(3));
     world.frame(3, events(2, 3, 3, 1));
     world.frame(2, events(2, 3, 3, 1));
@@ -97,7 +97,7 @@ fn a_hole_is_asked_of_whoever_showed_it() {
 }
 
 #[test]
-fn two_contents_under_one_number_before_their_turn_are_counted_once() {
+fn conflicting_buffered_events_are_counted_once() {
     let mut world = World::linked(&config(3));
     let longer = |frame: Frame| {
         let Frame::Events(mut chunk) = frame else { panic!("events") };
@@ -121,7 +121,7 @@ fn two_contents_under_one_number_before_their_turn_are_counted_once() {
 }
 
 #[test]
-fn a_request_without_an_answer_goes_to_another_link_and_back_for_ever() {
+fn unanswered_request_alternates_links_forever() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 1)]));
     world.frame(3, have(&[(2, 1)]));
@@ -134,7 +134,7 @@ fn a_request_without_an_answer_goes_to_another_link_and_back_for_ever() {
         .map(|line| line.chars().nth(line.find("to s").unwrap() + 4).unwrap())
         .collect();
     assert_eq!(to.iter().collect::<String>(), "23".repeat(to.len() / 2 + 1)[..to.len()]);
-    // After 100 ms doubling to 2 s, each up to a quarter later by chance.
+    // The backoff doubles from 100 ms to 2 s, with up to 25% jitter.
     let at = moments(&said, "want");
     assert_eq!(at[0], 50);
     for (nth, pair) in at.windows(2).enumerate() {
@@ -149,7 +149,7 @@ fn a_request_without_an_answer_goes_to_another_link_and_back_for_ever() {
 }
 
 #[test]
-fn an_answer_has_the_time_of_its_way_before_another_link_is_asked() {
+fn retry_waits_for_the_round_trip() {
     let mut world = World::linked(&config(3));
     let rtt = 600;
     for n in [2, 3] {
@@ -162,7 +162,8 @@ fn an_answer_has_the_time_of_its_way_before_another_link_is_asked() {
     for (waited, least) in waits.iter().zip([100, 200, 400]) {
         assert!((rtt + least..=rtt + least * 5 / 4 + 1).contains(waited), "{waits:?}");
     }
-    // So have the pieces of one: a sender may wait for a round trip between two of them.
+    // The same applies between the parts of a response, since a sender may wait a round trip
+    // between them.
     let to = if asked.len().is_multiple_of(2) { 3 } else { 2 };
     world.frame(to, range(2, 1, 3, false));
     world.settle();
@@ -171,7 +172,7 @@ fn an_answer_has_the_time_of_its_way_before_another_link_is_asked() {
 }
 
 #[test]
-fn a_round_trip_out_of_all_reason_puts_no_question_off_for_long() {
+fn absurd_round_trip_does_not_delay_retry() {
     let mut world = World::linked(&config(2));
     world.broadcast.set_health(link(2), LinkState::Up, u64::MAX);
     world.frame(2, have(&[(2, 1)]));
@@ -180,14 +181,14 @@ fn a_round_trip_out_of_all_reason_puts_no_question_off_for_long() {
 }
 
 #[test]
-fn with_one_link_alone_that_one_is_asked_again() {
+fn single_link_is_retried() {
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 1)]));
     assert!(moments(&world.pass_ms(1000), "to s2: want s2 1..1").len() >= 3);
 }
 
 #[test]
-fn a_link_that_is_gone_is_asked_no_more_and_what_it_was_asked_goes_to_another() {
+fn lost_links_request_is_redirected() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 1)]));
     world.frame(3, have(&[(2, 1)]));
@@ -197,7 +198,7 @@ fn a_link_that_is_gone_is_asked_no_more_and_what_it_was_asked_goes_to_another() 
     world.broadcast.link_down(world.now, link(3));
     assert_eq!(world.pass_ms(10_000), NOTHING, "nobody alive claims it");
     assert_eq!(world.broadcast.lag(), 0);
-    // Whoever comes and claims it is asked.
+    // A new link that claims the events is asked.
     world.link(3);
     world.turn();
     world.frame(3, vector(&[(2, 1)]));
@@ -205,12 +206,12 @@ fn a_link_that_is_gone_is_asked_no_more_and_what_it_was_asked_goes_to_another() 
 }
 
 #[test]
-fn an_answer_in_pieces_is_waited_for_and_its_next_window_is_asked_for() {
+fn multipart_response_is_awaited_and_next_window_requested() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 10)]));
     world.frame(3, have(&[(2, 10)]));
     assert_eq!(moments(&world.pass_ms(50), "to s2: want s2 1..10"), [50]);
-    // Every piece is a reason to wait four times as long.
+    // Each part extends the wait to four times as long.
     world.pass_ms(90);
     world.frame(2, range(2, 1, 2, false));
     world.settle();
@@ -224,7 +225,7 @@ fn an_answer_in_pieces_is_waited_for_and_its_next_window_is_asked_for() {
 }
 
 #[test]
-fn whoever_cannot_give_what_it_claimed_is_followed_by_another() {
+fn empty_response_moves_request_to_another_link() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 2)]));
     world.frame(3, have(&[(2, 2)]));
@@ -233,13 +234,13 @@ fn whoever_cannot_give_what_it_claimed_is_followed_by_another() {
     assert_eq!(world.turn(), NOTHING, "not at once: it may be everybody's answer");
     let said = world.pass_ms(100);
     assert_eq!(said, ["150 ms: to s3: want s2 1..2, and push"]);
-    // An answer of somebody who was not asked is events like any others.
+    // An unsolicited response is handled like any other events.
     world.frame(2, range(2, 1, 0, true));
     assert_eq!(world.pass_ms(100), NOTHING);
 }
 
 #[test]
-fn what_the_disk_has_no_room_for_is_asked_for_when_it_has() {
+fn request_waits_until_disk_has_space() {
     let limits = Limits { unsaved_bytes: 2 * COST, ..Limits::default() };
     let mut world = World::linked(&Config { limits, ..config(2) });
     world.frame(2, have(&[(2, 4)]));
@@ -253,7 +254,7 @@ fn what_the_disk_has_no_room_for_is_asked_for_when_it_has() {
 }
 
 #[test]
-fn whoever_is_far_behind_pulls_and_is_pushed_to_when_it_is_near() {
+fn far_behind_server_pulls_then_grafts() {
     let mut world = World::linked(&config(2));
     world.frame(2, Frame::Lagging(Lagging {}));
     world.frame(2, have(&[(2, 1001)]));
@@ -266,7 +267,7 @@ fn whoever_is_far_behind_pulls_and_is_pushed_to_when_it_is_near() {
 }
 
 #[test]
-fn more_prefixes_than_a_frame_may_have_are_a_breach() {
+fn oversized_announcement_is_a_protocol_violation() {
     let mut world = World::linked(&config(2));
     let many = |n: usize| match have(&[(2, 0)]) {
         Frame::Have(haves) => Frame::Have(Haves { haves: vec![haves.haves[0]; n] }),
@@ -278,7 +279,7 @@ fn more_prefixes_than_a_frame_may_have_are_a_breach() {
 }
 
 #[test]
-fn a_window_that_ends_at_what_is_there_needs_nothing_more() {
+fn window_reaching_the_end_needs_no_more_requests() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 2)]));
     world.pass_ms(50);
@@ -291,15 +292,15 @@ fn a_window_that_ends_at_what_is_there_needs_nothing_more() {
 }
 
 #[test]
-fn an_announcement_is_over_when_its_last_event_came_and_not_before() {
-    // All of two but the last: the moment stays.
+fn announcement_is_satisfied_by_its_last_event() {
+    // All but the last event arrive, so the deadline stays.
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 2)]));
     world.pass_ms(30);
     world.frame(2, events(2, 1, 1, 0));
     world.settle();
     assert_eq!(moments(&world.pass_ms(1000), "want s2 2..2")[0], 50);
-    // All of it: what is announced then has a time of its own.
+    // All events arrive, so the next announcement gets its own timeout.
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 2)]));
     world.pass_ms(10);
@@ -310,7 +311,8 @@ fn an_announcement_is_over_when_its_last_event_came_and_not_before() {
     assert_eq!(moments(&world.pass_ms(1000), "want s2 3..3")[0], 70);
 }
 
-/// Event 3 finds the buffer full after so many frames, and 1 comes after it: 2 and 3 are asked for.
+/// Event 3 finds the buffer full after these frames, then event 1 arrives. Asserts that 2 and 3 are
+/// requested.
 #[track_caller]
 fn assert_asks_for_what_did_not_fit(before: &[Frame]) {
     let limits = Limits { buffer_events: 1, ..Limits::default() };
@@ -325,13 +327,13 @@ fn assert_asks_for_what_did_not_fit(before: &[Frame]) {
 }
 
 #[test]
-fn what_did_not_fit_into_the_buffer_is_asked_for_when_what_comes_before_it_is_here() {
+fn events_dropped_from_full_buffer_are_requested() {
     assert_asks_for_what_did_not_fit(&[]);
     assert_asks_for_what_did_not_fit(&[have(&[(2, 1)])]);
 }
 
 #[test]
-fn a_second_hole_behind_the_first_is_asked_for_in_its_time() {
+fn second_hole_is_requested_in_turn() {
     let mut world = World::linked(&config(2));
     world.frame(2, events(2, 3, 3, 0));
     world.frame(2, events(2, 6, 6, 0));
@@ -342,7 +344,7 @@ fn a_second_hole_behind_the_first_is_asked_for_in_its_time() {
 }
 
 #[test]
-fn an_answer_that_lacks_the_last_event_leaves_it_asked_for() {
+fn incomplete_response_keeps_request_open() {
     let mut world = World::linked(&config(2));
     world.frame(2, have(&[(2, 3)]));
     world.pass_ms(50);
@@ -353,7 +355,7 @@ fn an_answer_that_lacks_the_last_event_leaves_it_asked_for() {
 }
 
 #[test]
-fn a_link_that_goes_with_a_request_and_a_hole_of_its_own_is_followed_by_another() {
+fn lost_link_with_request_and_hole_is_replaced() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 5)]));
     world.frame(3, have(&[(2, 5)]));
@@ -364,7 +366,7 @@ fn a_link_that_goes_with_a_request_and_a_hole_of_its_own_is_followed_by_another(
 }
 
 #[test]
-fn what_is_claimed_is_waited_for_or_here() {
+fn claimed_events_are_held_or_awaited() {
     let mut world = World::linked(&config(3));
     world.frame(2, have(&[(2, 2)]));
     world.broadcast.assert_asks();
@@ -376,7 +378,7 @@ fn what_is_claimed_is_waited_for_or_here() {
 
 #[test]
 #[should_panic(expected = "a link has more, and nobody waits for it or asks")]
-fn what_is_claimed_and_neither_waited_for_nor_here_breaks_a_rule() {
+fn forgotten_claim_violates_invariant() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_has(link(3), log(2), 3);
     world.broadcast.assert_asks();

@@ -1,4 +1,4 @@
-//! Answering whoever asks.
+//! Serving peers' requests for events.
 
 use super::world::*;
 use crate::config::{Config, Limits};
@@ -7,8 +7,8 @@ use crate::wire::frame::{Class, EVENTS_BYTES_MAX, Push};
 
 const NOTHING: [&str; 0] = [];
 
-/// s1 of three with `n` own events, of which it has the last `tail` in memory, and windows of so
-/// many events.
+/// s1 of three with `n` own events, the last `tail` of them cached, and a window of `window`
+/// events.
 fn world(n: u64, tail: usize, window: usize) -> World {
     let limits =
         Limits { tail_events: tail, range_window_bytes: window * COST, ..Limits::default() };
@@ -25,15 +25,15 @@ fn ask(world: &mut World, from: u64, to: u64) -> Vec<String> {
 }
 
 #[test]
-fn what_is_in_memory_is_given_as_asked() {
+fn cached_events_are_served() {
     let mut world = world(6, 4, 100);
     assert_eq!(ask(&mut world, 3, 4), ["to s2: range s1 3..4, done"]);
     assert_eq!(ask(&mut world, 6, 6), ["to s2: range s1 6..6, done"]);
     assert_eq!(world.broadcast.counts().range_sends, 3);
-    // More than there is: what there is.
+    // A request for more than exists returns what exists.
     assert_eq!(ask(&mut world, 5, 99), ["to s2: range s1 5..6, done"]);
     assert_eq!(ask(&mut world, 7, 99), ["to s2: nothing of s1 from 7, done"]);
-    // Nothing is asked for: nothing is said.
+    // An empty request gets no response.
     assert_eq!(ask(&mut world, 5, 4), NOTHING);
     world.frame(2, want(9, 1, 1, Push::Start));
     assert_eq!(world.turn(), NOTHING, "of a log that nobody knows here");
@@ -42,7 +42,7 @@ fn what_is_in_memory_is_given_as_asked() {
 }
 
 #[test]
-fn what_is_not_in_memory_is_read_from_the_disk() {
+fn uncached_events_are_read_from_disk() {
     let mut world = world(6, 2, 100);
     assert_eq!(ask(&mut world, 2, 6), ["read s1 2..6, 10000 bytes"]);
     assert_eq!(world.turn(), NOTHING, "the disk is awaited");
@@ -59,7 +59,7 @@ fn what_is_not_in_memory_is_read_from_the_disk() {
 }
 
 #[test]
-fn a_disk_that_fails_answers_with_nothing() {
+fn failed_read_sends_empty_response() {
     let mut world = world(6, 2, 100);
     ask(&mut world, 2, 6);
     let (token, _) = world.reads.pop_front().unwrap();
@@ -71,7 +71,7 @@ fn a_disk_that_fails_answers_with_nothing() {
 }
 
 #[test]
-fn a_read_for_a_link_that_is_gone_is_answered_to_nobody() {
+fn read_for_lost_link_is_discarded() {
     let mut world = world(6, 2, 100);
     ask(&mut world, 2, 6);
     let (token, _) = world.reads.pop_front().unwrap();
@@ -84,7 +84,7 @@ fn a_read_for_a_link_that_is_gone_is_answered_to_nobody() {
 }
 
 #[test]
-fn an_answer_ends_with_its_window() {
+fn response_ends_with_its_window() {
     let mut world = world(9, 100, 3);
     assert_eq!(ask(&mut world, 1, 9), ["to s2: range s1 1..3, done"]);
     assert_eq!(ask(&mut world, 4, 9), NOTHING, "a window waits for the network");
@@ -97,7 +97,7 @@ fn an_answer_ends_with_its_window() {
 }
 
 #[test]
-fn a_window_smaller_than_an_event_gives_one() {
+fn window_smaller_than_an_event_serves_one() {
     let limits = Limits { range_window_bytes: 1, ..Limits::default() };
     let mut world = World::linked(&Config { limits, ..config(2) });
     world.say();
@@ -108,7 +108,7 @@ fn a_window_smaller_than_an_event_gives_one() {
 }
 
 #[test]
-fn each_log_is_asked_for_once_and_the_newest_word_counts() {
+fn newest_request_per_log_wins() {
     let mut world = world(9, 2, 3);
     world.frame(3, events(3, 1, 2, 0));
     world.settle();
@@ -130,7 +130,7 @@ fn each_log_is_asked_for_once_and_the_newest_word_counts() {
 }
 
 #[test]
-fn links_are_answered_each_for_itself() {
+fn links_are_served_independently() {
     let mut world = world(4, 100, 2);
     assert_eq!(ask(&mut world, 1, 4), ["to s2: range s1 1..2, done"]);
     world.frame(3, want(1, 3, 4, Push::Unchanged));
@@ -138,7 +138,7 @@ fn links_are_answered_each_for_itself() {
 }
 
 #[test]
-fn pieces_of_an_answer_fit_a_frame() {
+fn response_parts_fit_a_frame() {
     let most = (EVENTS_BYTES_MAX / COST) as u64;
     let mut world = world(most + 1, 10_000, 10_000);
     let lines =
@@ -147,7 +147,7 @@ fn pieces_of_an_answer_fit_a_frame() {
 }
 
 #[test]
-fn what_one_read_brings_leaves_in_as_many_frames_as_it_takes() {
+fn one_read_is_split_into_frames() {
     let most = (EVENTS_BYTES_MAX / COST) as u64;
     let (next, last) = (most + 2, most + 4);
     let mut world = world(last, 2, 1000);
@@ -164,7 +164,7 @@ fn what_one_read_brings_leaves_in_as_many_frames_as_it_takes() {
 }
 
 #[test]
-fn an_answer_takes_announcements_along() {
+fn announcements_piggyback_on_responses() {
     let mut world = world(1, 100, 100);
     world.frame(3, events(3, 1, 1, 0));
     world.turn();
@@ -175,7 +175,7 @@ fn an_answer_takes_announcements_along() {
 }
 
 #[test]
-fn a_link_that_goes_takes_only_its_own_reads_along() {
+fn lost_link_cancels_only_its_own_reads() {
     let mut world = world(6, 2, 100);
     world.frame(3, want(1, 2, 3, Push::Unchanged));
     assert_eq!(world.turn(), ["read s1 2..3, 10000 bytes"]);

@@ -11,7 +11,7 @@ fn with(standing: Standing) -> Peer {
     Peer { standing, ..peer(2) }
 }
 
-/// s1 of three with two own events, on the disk of s2 too; then s2 comes again.
+/// s1 of three with two own events that s2 also has on disk. Then s2 reconnects.
 fn again(standing: Standing) -> World {
     let mut world = World::linked(&config(3));
     world.say();
@@ -30,23 +30,23 @@ fn counted(world: &World) -> u64 {
 }
 
 #[test]
-fn a_disk_that_holds_less_than_it_announced_was_put_back_and_is_told_so() {
+fn rollback_is_detected_and_reported() {
     let mut world = again(Standing::Sound);
     world.frame(2, vector(&[(1, 1)]));
     let lines = ["log Error: ROLLED BACK", "to s2: rolled back: s1 1 not 2"];
     assert_eq!(world.turn()[..2], lines);
     assert_eq!(counted(&world), 0);
     assert!(world.broadcast.has_told(link(2)));
-    // It is said in the log once, and to the server each time.
+    // It is logged once, but reported to the server each time.
     world.frame(2, vector(&[]));
     assert_eq!(world.turn(), ["to s2: rolled back: s1 0 not 2"]);
     world.frame(2, have(&[(1, 2)]));
     assert_eq!(counted(&world), 0, "for good");
 }
 
-/// A copy of a disk is linked, which holds less; then the original, which holds all of it.
+/// A copy of a disk that holds less is linked first, then the original with everything.
 #[test]
-fn a_disk_whose_copy_was_accused_counts_again_when_it_shows_all_that_it_announced() {
+fn original_counts_again_after_its_copy_was_accused() {
     let mut world = again(Standing::Sound);
     world.frame(2, vector(&[(1, 1)]));
     world.turn();
@@ -67,7 +67,7 @@ fn a_disk_whose_copy_was_accused_counts_again_when_it_shows_all_that_it_announce
 }
 
 #[test]
-fn a_disk_that_holds_what_it_announced_and_more_is_sound() {
+fn disk_holding_more_than_announced_is_healthy() {
     let mut world = again(Standing::Sound);
     world.frame(2, vector(&[(1, 2), (2, 5)]));
     assert!(!world.turn().iter().any(|line| line.contains("ROLLED")));
@@ -75,7 +75,7 @@ fn a_disk_that_holds_what_it_announced_and_more_is_sound() {
 }
 
 #[test]
-fn a_disk_that_says_it_lost_something_is_counted_anew() {
+fn disk_reporting_loss_is_recounted() {
     let mut world = again(Standing::Lossy);
     world.frame(2, vector(&[(1, 1)]));
     assert!(!world.turn().iter().any(|line| line.contains("ROLLED")));
@@ -86,7 +86,7 @@ fn a_disk_that_says_it_lost_something_is_counted_anew() {
 }
 
 #[test]
-fn a_disk_that_says_it_was_put_back_counts_for_nothing() {
+fn disk_reporting_rollback_does_not_count() {
     let mut world = World::linked(&config(3));
     world.broadcast.link_down(world.now, link(2));
     world.broadcast.link_up(with(Standing::RolledBack), link(2));
@@ -99,7 +99,7 @@ fn a_disk_that_says_it_was_put_back_counts_for_nothing() {
 }
 
 #[test]
-fn a_vector_in_pieces_is_whole_at_the_piece_that_is_not_full() {
+fn multipart_vector_ends_at_partial_frame() {
     let mut world = again(Standing::Sound);
     let Frame::Vector(Haves { haves }) = vector(&[(2, 0)]) else { unreachable!() };
     world.frame(2, Frame::Vector(Haves { haves: vec![haves[0]; HAVES_MAX] }));
@@ -112,7 +112,7 @@ fn a_vector_in_pieces_is_whole_at_the_piece_that_is_not_full() {
 }
 
 #[test]
-fn all_that_is_on_the_disk_leaves_in_full_frames_and_one_that_is_not() {
+fn vector_is_sent_in_full_frames_and_one_partial() {
     let many = |n: u64| {
         let logs = (0..n).map(|nth| crate::store::LoadedLog {
             log: crate::types::id::Log::of(crate::types::id::Origin::new(u128::from(nth) + 1)),
@@ -144,7 +144,7 @@ fn all_that_is_on_the_disk_leaves_in_full_frames_and_one_that_is_not() {
 }
 
 #[test]
-fn a_server_that_is_told_of_its_own_disk_believes_it_and_writes_it_down() {
+fn reported_own_rollback_is_persisted() {
     let mut world = World::linked(&config(3));
     let lost = RolledBack { log: log(1), announced: 2, held: 0 };
     world.frame(2, Frame::RolledBack(lost));
@@ -157,7 +157,7 @@ fn a_server_that_is_told_of_its_own_disk_believes_it_and_writes_it_down() {
 }
 
 #[test]
-fn a_damaged_disk_is_sound_when_it_has_all_and_has_told_all() {
+fn damaged_disk_is_healthy_after_catching_up() {
     let lossy = Loaded { standing: Standing::Lossy, ..loaded(&[]) };
     let mut world = World::new(&config(3), &lossy);
     world.link(2);

@@ -1,10 +1,10 @@
-//! How much of the logs is in memory, for those who ask.
+//! The size limits of the cache of recent events.
 
 use super::world::*;
 use crate::config::Limits;
 
 #[test]
-fn a_log_in_memory_is_as_long_as_its_bound() {
+fn cache_per_log_is_bounded() {
     let limits = Limits { tail_events: 3, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(2) });
     for _ in 0..5 {
@@ -18,10 +18,10 @@ fn a_log_in_memory_is_as_long_as_its_bound() {
 }
 
 #[test]
-fn all_logs_in_memory_have_one_bound_and_the_longest_silent_leaves_first() {
+fn total_cache_evicts_longest_idle_log_first() {
     let limits = Limits { tails_bytes: 10 * COST, ..Limits::default() };
     let config = crate::config::Config { limits, ..config(2) };
-    // Runs that are over, and end later and later.
+    // Finished runs that end at increasing times.
     let mut world = World::new(&config, &loaded(&[(102, 10), (103, 20)]));
     world.link(2);
     for (run, from, to) in [(101, 1, 4), (102, 11, 14), (103, 21, 22)] {
@@ -38,7 +38,7 @@ fn all_logs_in_memory_have_one_bound_and_the_longest_silent_leaves_first() {
     world.settle();
     assert_eq!(asked(&world, 101, 1, 4), ["read s101 1..4, 262144 bytes"]);
     assert_eq!(asked(&world, 102, 11, 14), ["to s2: range s102 11..14, done"]);
-    // One log alone keeps its newest.
+    // A single log keeps its newest events.
     world.frame(2, events(103, 24, 40, 0));
     world.settle();
     assert_eq!(asked(&world, 102, 14, 14), ["read s102 14..14, 262144 bytes"]);
@@ -47,7 +47,7 @@ fn all_logs_in_memory_have_one_bound_and_the_longest_silent_leaves_first() {
 }
 
 #[test]
-fn of_too_much_in_memory_an_eighth_leaves_at_once() {
+fn eviction_frees_an_eighth_at_once() {
     let limits = Limits { tails_bytes: 8 * COST, ..Limits::default() };
     let mut world = World::linked(&crate::config::Config { limits, ..config(2) });
     (0..9).for_each(|_| world.say());
@@ -60,7 +60,7 @@ fn of_too_much_in_memory_an_eighth_leaves_at_once() {
 
 #[test]
 #[should_panic(expected = "what is in memory is counted")]
-fn events_in_memory_that_are_not_counted_break_a_rule() {
+fn uncounted_cached_events_violate_invariant() {
     let mut world = World::linked(&config(2));
     world.broadcast.tails_bytes += 1;
     world.broadcast.assert_invariants();

@@ -1,4 +1,5 @@
-//! The broadcast without its clock: what a checker may fire, and what tells no states apart.
+//! The broadcast layer without a clock: which timers a checker may fire, and which state is
+//! irrelevant.
 
 use std::sync::Arc;
 
@@ -12,14 +13,14 @@ use crate::wire::frame::{Class, Events, Frame, Push};
 
 const LATER: Time = Time::from_micros(u64::MAX);
 
-/// Fires one timer; what is said then.
+/// Fires one timer and returns the outputs.
 fn fire(world: &mut World, timer: Timer) -> Vec<String> {
     world.broadcast.expire(world.now, timer);
     world.broadcast.handle_timeout(world.now);
     world.settle()
 }
 
-/// s1 of four, of which s2 announced an event that did not come.
+/// s1 of four, where s2 announced an event that has not arrived.
 fn announced() -> World {
     let mut world = World::linked(&config(4));
     world.frame(2, have(&[(2, 1)]));
@@ -30,7 +31,7 @@ fn announced() -> World {
 }
 
 #[test]
-fn a_timer_fires_when_the_checker_likes_and_only_that_one() {
+fn checker_fires_exactly_the_chosen_timer() {
     let mut world = announced();
     let digests = [2, 3, 4].map(|n| Timer::Digest(link(n)));
     let all = [&[Timer::Repair(log(2))], &digests[..]].concat();
@@ -40,7 +41,7 @@ fn a_timer_fires_when_the_checker_likes_and_only_that_one() {
         assert_eq!(digest, [format!("to s{n}: digest")]);
     }
     assert_eq!(fire(&mut world, Timer::Repair(log(2))), ["to s2: want s2 1..1, and push"]);
-    // A request may be given up at any time, however often that was done before.
+    // A request may time out at any point, however often it already has.
     for n in [3, 2, 3, 2] {
         world.broadcast.forget_time();
         let want = format!("to s{n}: want s2 1..1, and push");
@@ -56,7 +57,7 @@ fn a_timer_fires_when_the_checker_likes_and_only_that_one() {
 }
 
 #[test]
-fn a_hole_may_be_asked_for_at_any_time() {
+fn hole_may_be_requested_at_any_time() {
     let mut world = World::linked(&config(3));
     world.frame(3, events(2, 2, 2, 1));
     world.settle();
@@ -65,9 +66,9 @@ fn a_hole_may_be_asked_for_at_any_time() {
     assert_eq!(fire(&mut world, Timer::Repair(log(2))), ["to s3: want s2 1..2, and push"]);
 }
 
-/// The same happens to two servers, to each at its own pace.
+/// Two servers receive the same inputs at different paces.
 #[test]
-fn moments_and_counts_tell_no_states_apart() {
+fn times_and_counters_do_not_distinguish_states() {
     let at_a_pace_of = |ms: u64| {
         let mut world = World::linked(&config(4));
         let pass = |world: &mut World| {
@@ -96,7 +97,7 @@ fn moments_and_counts_tell_no_states_apart() {
 }
 
 #[test]
-fn which_feed_is_older_is_remembered() {
+fn feed_age_order_is_kept() {
     let stays = |first: u8, second: u8| {
         let mut world = World::linked(&config(4)); // two feeds
         for n in [first, second] {
@@ -105,7 +106,7 @@ fn which_feed_is_older_is_remembered() {
             world.now.time = world.now.time + std::time::Duration::from_millis(1);
         }
         world.broadcast.forget_time();
-        // Their maker pushes: the worse of the two goes, of equal ones the younger.
+        // The origin pushes, so the worse feed is pruned, or the younger of two equal ones.
         for seq in 2..=3 {
             world.frame(4, events(4, seq, seq, 0));
             world.settle();
@@ -117,7 +118,7 @@ fn which_feed_is_older_is_remembered() {
 }
 
 #[test]
-fn how_often_something_was_asked_for_is_forgotten() {
+fn retry_count_is_forgotten() {
     let asked = |of: &[u8]| {
         let mut world = announced();
         for n in of {
@@ -130,13 +131,13 @@ fn how_often_something_was_asked_for_is_forgotten() {
     assert_eq!(asked(&[2]), asked(&[2, 3, 2, 3, 2]));
 }
 
-/// s1 of three, of which each is pushed everything by both others.
+/// s1 of three, where every server receives every log from both others.
 fn flooded() -> World {
     let mesh = Mesh { start: Start::Flooded, ..Mesh::default() };
     World::linked(&Config { mesh, ..config(3) })
 }
 
-/// Takes frames, each in a tick of its own, all of it on the disk.
+/// Handles each frame in its own tick and completes all writes.
 fn take(world: &mut World, frames: &[(u8, Frame)]) {
     for (n, frame) in frames {
         world.frame(*n, frame.clone());
@@ -155,7 +156,7 @@ fn forgotten(world: &World, restarts: Restarts) -> Broadcast {
 }
 
 #[test]
-fn who_brought_what_is_here_tells_no_states_apart() {
+fn source_of_held_events_does_not_distinguish_states() {
     let by = |first: u8, second: u8| {
         let mut world = flooded();
         let hops = u8::from(first > second);
@@ -174,7 +175,7 @@ fn who_brought_what_is_here_tells_no_states_apart() {
 }
 
 #[test]
-fn what_was_counted_is_written_for_those_that_start_again() {
+fn disk_counts_are_written_only_if_restart_is_possible() {
     let written = |restarts: Restarts| {
         let mut world = flooded();
         take(&mut world, &[(2, events(2, 1, 1, 0)), (2, have(&[(2, 1)])), (3, have(&[(2, 1)]))]);
@@ -195,7 +196,7 @@ fn what_was_counted_is_written_for_those_that_start_again() {
 }
 
 #[test]
-fn what_the_next_announcement_tells_is_known() {
+fn next_announcement_is_exposed() {
     let mut world = flooded();
     take(&mut world, &[(3, events(4, 1, 1, 0))]);
     assert_eq!(world.broadcast.untold(link(2)).collect::<Vec<_>>(), [(log(4), 1)]);
@@ -205,7 +206,7 @@ fn what_the_next_announcement_tells_is_known() {
 }
 
 #[test]
-fn a_frame_is_spent_that_changes_nothing_whenever_it_comes() {
+fn frame_without_effect_is_redundant() {
     let mut world = flooded();
     let all = [events(2, 1, 1, 1), have(&[(2, 1)]), vector(&[(2, 1)])];
     let spent = |world: &World| {
@@ -226,13 +227,13 @@ fn a_frame_is_spent_that_changes_nothing_whenever_it_comes() {
     {
         assert_eq!(world.broadcast.is_spent(link(3), &frame), None, "{frame:?}");
     }
-    // With more links than feeds a copy shows who pushes, and may be one too many.
+    // With more links than feeds, a duplicate reveals who pushes and may be surplus.
     let mut four = World::linked(&config(4));
     take(&mut four, &[(2, events(2, 1, 1, 0))]);
     assert_eq!(four.broadcast.is_spent(link(3), &all[0]), None);
 }
 
-/// The first event of server `n`, said by `actor`.
+/// The first event of server `n`, sent by `actor`.
 fn first(n: u8, actor: u128) -> Frame {
     let said = Arc::unwrap_or_clone(event(n, 1));
     let event = Arc::new(Event { actor: AccountId::new(actor), ..said });
@@ -241,7 +242,7 @@ fn first(n: u8, actor: u128) -> Frame {
 }
 
 #[test]
-fn in_which_order_one_batch_got_its_events_tells_no_states_apart_but_of_one_message() {
+fn batch_order_matters_only_within_one_message() {
     let batch = |frames: [Frame; 2], being_written: bool| {
         let mut world = flooded();
         world.say();
@@ -264,7 +265,7 @@ fn in_which_order_one_batch_got_its_events_tells_no_states_apart_but_of_one_mess
 }
 
 #[test]
-fn what_a_link_was_asked_is_forgotten_when_nothing_is_held_against_it_any_more() {
+fn pending_digest_can_be_forgotten() {
     let mut world = flooded();
     assert!(world.broadcast.has_asked(link(2)) && world.broadcast.has_asked(link(3)));
     world.broadcast.forget_asked(link(2));
@@ -272,7 +273,7 @@ fn what_a_link_was_asked_is_forgotten_when_nothing_is_held_against_it_any_more()
 }
 
 #[test]
-fn what_was_counted_for_a_disk_is_forgotten_where_it_is_still_there() {
+fn disk_counts_are_forgotten_where_still_held() {
     let mut world = flooded();
     take(&mut world, &[(2, events(2, 1, 2, 0)), (2, have(&[(2, 2)])), (3, have(&[(2, 1)]))]);
     let counted = |world: &World| [2, 3].map(|n| world.broadcast.on_disk_of(&slot(n), log(2)));

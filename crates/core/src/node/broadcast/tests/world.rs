@@ -1,4 +1,4 @@
-//! A server among others that say and do what the test wants; its outputs as lines to compare.
+//! A server whose peers the test controls. Its outputs are formatted as lines for comparison.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -32,12 +32,12 @@ pub(super) const fn link(n: u8) -> LinkId {
     LinkId(n as u64)
 }
 
-/// The server of a log; logs of runs that are over have numbers above 100.
+/// The server of a log. Logs of finished runs have numbers above 100.
 fn of(log: Log) -> String {
     (0..=255).find(|n| self::log(*n) == log).map_or_else(|| log.to_string(), |n| format!("s{n}"))
 }
 
-/// The `seq`-th event of server `n`: each has other words.
+/// The `seq`-th event of server `n`. Each has different content.
 pub(super) fn event(n: u8, seq: u64) -> Arc<Event> {
     Arc::new(Event {
         seq,
@@ -69,7 +69,7 @@ pub(super) fn events(n: u8, from: u64, to: u64, hops: u8) -> Frame {
     Frame::Events(Events { log: log(n), base: from, hops, events, chain: chain(n, to) })
 }
 
-/// A piece of an answer; `to` below `from`: nothing.
+/// A part of a response. It is empty if `to` is below `from`.
 pub(super) fn range(n: u8, from: u64, to: u64, done: bool) -> Frame {
     let events = run(n, from, to);
     Frame::Range(Range { log: log(n), base: from, events, chain: chain(n, to), done })
@@ -112,7 +112,7 @@ pub(super) fn loaded(all: &[(u8, u64)]) -> Loaded {
     Loaded { logs: logs.collect(), ..Loaded::default() }
 }
 
-/// `s1` of `servers`. Everybody pushes everything at first, unless a test says that it is planned who does.
+/// `s1` of `servers`. Every server initially pushes everything, unless a test enables the plan.
 pub(super) fn config(servers: u8) -> Config {
     Config { mesh: Mesh::default(), ..kit::config(1, servers) }
 }
@@ -134,7 +134,7 @@ impl World {
         world
     }
 
-    /// A new server with links to all others, which hold nothing either; all of it is said.
+    /// A new server linked to all others, which are also empty, after the initial exchange.
     pub(super) fn linked(config: &Config) -> Self {
         let mut world = Self::new(config, &Loaded::default());
         for n in 2..=u8::try_from(config.servers.len()).unwrap() {
@@ -146,7 +146,7 @@ impl World {
         world
     }
 
-    /// The same server, to go another way.
+    /// A copy of the server, to try another sequence of inputs.
     pub(super) fn branch(&self) -> Self {
         let (writes, reads) = (self.writes.clone(), self.reads.clone());
         Self { broadcast: self.broadcast.clone(), now: self.now, writes, reads }
@@ -165,13 +165,13 @@ impl World {
         self.broadcast.frame(self.now, link(from), frame).err()
     }
 
-    /// Makes the next own event.
+    /// Appends the next own event.
     pub(super) fn say(&mut self) {
         let seq = self.broadcast.next_seq();
         self.broadcast.append(Arc::unwrap_or_clone(event(1, seq)));
     }
 
-    /// The end of a tick: what it says.
+    /// Ends a tick and returns its outputs.
     pub(super) fn turn(&mut self) -> Vec<String> {
         self.broadcast.flush(self.now);
         let mut lines = Vec::new();
@@ -184,14 +184,14 @@ impl World {
         lines
     }
 
-    /// The write under way is on the disk.
+    /// Completes the write in progress.
     pub(super) fn persist(&mut self) -> bool {
         let Some((token, batch)) = self.writes.pop_front() else { return false };
         assert_eq!(self.broadcast.persisted(self.now, token), Some(batch));
         true
     }
 
-    /// The outputs of a tick, all of them on the disk.
+    /// The outputs of a tick, with all its writes completed.
     pub(super) fn settle(&mut self) -> Vec<String> {
         let mut lines = self.turn();
         while self.persist() {
@@ -200,7 +200,7 @@ impl World {
         lines
     }
 
-    /// Time passes; what the timers say, with the milliseconds since the beginning.
+    /// Advances the clock and returns the timers' outputs, with the milliseconds since the start.
     pub(super) fn pass_ms(&mut self, ms: u64) -> Vec<String> {
         let end = self.now.time + Duration::from_millis(ms);
         let mut lines = Vec::new();

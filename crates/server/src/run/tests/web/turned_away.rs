@@ -1,10 +1,10 @@
-//! Who is turned away at the door over TCP, and who is cut off.
+//! Connections that the TCP gateway refuses or closes.
 
 use super::*;
 use crate::inbox::Ask;
 
 impl Made {
-    /// Writes something else into the configuration of `s1`.
+    /// Replaces text in the configuration of `s1`.
     fn changes(&self, from: &str, to: &str) {
         let config = self.config("s1");
         let before = fs::read_to_string(&config).unwrap();
@@ -13,7 +13,8 @@ impl Made {
         fs::write(config, after).unwrap();
     }
 
-    /// What a page hears first that comes through a proxy from that address, and its socket.
+    /// Connects a browser through a proxy from this address, and returns its first message and its
+    /// socket.
     async fn comes_from(&self, address: &str) -> (Message, WebSocketStream<TcpStream>) {
         let headers = format!("Host: {}\r\nX-Forwarded-For: {address}\r\n", self.address());
         let (_, stream) = self.ask_for_socket(&headers).await;
@@ -22,7 +23,7 @@ impl Made {
     }
 }
 
-/// Waits until that is so.
+/// Waits until the condition holds.
 async fn eventually(is_so: impl AsyncFn() -> bool) {
     let look = async {
         while !is_so().await {
@@ -33,7 +34,7 @@ async fn eventually(is_so: impl AsyncFn() -> bool) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_that_shares_its_name_is_found_only_while_it_takes_clients() {
+async fn server_with_a_shared_name_listens_only_while_it_accepts_clients() {
     let made = make(2);
     made.changes("\n[[servers]]\n", "\n[[servers]]\npage = \"https://chat.example.org\"\n");
     let server = made.start("s1").await;
@@ -54,7 +55,7 @@ async fn a_server_that_shares_its_name_is_found_only_while_it_takes_clients() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn people_behind_a_proxy_that_is_trusted_have_places_of_their_own() {
+async fn clients_behind_a_trusted_proxy_have_separate_limits() {
     let made = make(1);
     made.changes("# trusted_proxies = []", "trusted_proxies = [\"127.0.0.1\"]");
     made.changes("# address_sessions = 5000", "address_sessions = 1");
@@ -67,7 +68,7 @@ async fn people_behind_a_proxy_that_is_trusted_have_places_of_their_own() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_does_not_end_his_greeting_is_cut_off() {
+async fn unfinished_handshake_times_out() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;
@@ -83,7 +84,7 @@ async fn whoever_does_not_end_his_greeting_is_cut_off() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_program_that_falls_silent_is_cut_off_and_not_refused() {
+async fn silent_native_client_is_disconnected_without_a_refusal() {
     let made = make(1);
     let server = made.start("s1").await;
     made.attach("s1").await;

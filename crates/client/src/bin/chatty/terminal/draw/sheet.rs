@@ -1,14 +1,16 @@
-//! Puts text into cells, and remembers what can be clicked there.
+//! Writes text into cells and records the clickable areas.
 //!
-//! ratatui counts a cluster's columns as a whole, and moves the cursor after each wide one. Three things it leaves
-//! to us:
-//! - **A terminal that joins no signs** draws a family of four as four people, over what stands beside them. So
-//!   the cells that it could reach are written again each time.
-//! - **Text from right to left** drags along whatever follows it on the row: numbers, the name in the next column.
-//!   A left-to-right mark behind each text stops that. ratatui drops clusters without columns, so the mark goes
-//!   into the last cell beside what is there.
-//! - **Addresses** are told to the terminal (OSC 8) in one cell that takes the columns of all. The cells below it
-//!   hold the same characters, underlined like it: so ratatui sees when anything else comes there.
+//! ratatui measures a grapheme cluster as a whole and repositions the cursor after each wide one.
+//! It leaves three things to us:
+//!
+//! - **A terminal that doesn't join emoji sequences** draws a family of four as four people, over
+//!   the neighbouring cells. So the cells that it could reach are redrawn in every frame.
+//! - **Right-to-left text** reorders whatever follows it on the row, such as numbers or the name in
+//!   the next column. A left-to-right mark after each text prevents that. ratatui drops zero-width
+//!   clusters, so the mark is appended to the last cell.
+//! - **Hyperlinks** (OSC 8) are emitted in one cell that spans the link's whole width. The cells
+//!   that it covers hold the same underlined characters, so that ratatui notices when something
+//!   else replaces them.
 
 use std::fmt::Write as _;
 use std::num::NonZeroU16;
@@ -22,27 +24,27 @@ use crate::terminal::own::{Drawn, Hit};
 use crate::terminal::theme::{Links, Theme, sum};
 use crate::terminal::wrap::{BREAK, Piece, clusters, columns, cut};
 
-/// Longest address that terminals are told; some take no more.
+/// The longest URL that is emitted as a hyperlink. Some terminals accept no more.
 const LINK_MAX: usize = 2000;
-/// Characters behind it are read from left to right. It takes no column.
+/// The zero-width left-to-right mark.
 const LEFT_TO_RIGHT: char = '\u{200e}';
 
-/// What is drawn on.
+/// The drawing surface.
 pub struct Sheet<'a> {
     buffer: &'a mut Buffer,
-    /// How things look.
+    /// The styles.
     pub theme: &'a Theme,
-    /// Where they stand.
+    /// The layout of what has been drawn.
     pub drawn: Drawn,
 }
 
 impl<'a> Sheet<'a> {
-    /// A sheet on which nothing stands.
+    /// Creates an empty canvas.
     pub fn new(buffer: &'a mut Buffer, theme: &'a Theme) -> Self {
         Self { buffer, theme, drawn: Drawn::default() }
     }
 
-    /// Writes pieces side by side, as far as there is room. Gives the columns they take.
+    /// Writes spans side by side, as far as they fit. Returns their width.
     pub fn put(&mut self, x: u16, y: u16, room: u16, pieces: &[Piece<'_>]) -> u16 {
         let mut end = x.saturating_add(room).min(self.buffer.area.right());
         let (mut at, mut last, mut turns) = (x, None, false);
@@ -82,31 +84,31 @@ impl<'a> Sheet<'a> {
         at.saturating_sub(x)
     }
 
-    /// Writes a text, cut if there is too little room. Gives the columns it takes.
+    /// Writes a text, truncated if it doesn't fit. Returns its width.
     pub fn text(&mut self, x: u16, y: u16, room: u16, text: &str, style: Style) -> u16 {
         self.put(x, y, room, &[Piece::new(cut(text, room), style)])
     }
 
-    /// The same at the right edge of the room.
+    /// Like [`Self::text`], but right-aligned.
     pub fn text_right(&mut self, x: u16, y: u16, room: u16, text: &str, style: Style) -> u16 {
         let text = cut(text, room);
         let free = room.saturating_sub(columns(&text));
         self.put(x.saturating_add(free), y, room - free, &[Piece::new(text, style)])
     }
 
-    /// A line from top to bottom.
+    /// Draws a vertical separator.
     pub fn wall(&mut self, x: u16, y: u16, rows: u16) {
         for y in y..y.saturating_add(rows) {
             self.text(x, y, 1, "│", self.theme.soft);
         }
     }
 
-    /// Changes how an area looks, and leaves what stands there.
+    /// Restyles an area without changing its text.
     pub fn tint(&mut self, area: Rect, style: Style) {
         self.buffer.set_style(area, style);
     }
 
-    /// Takes all off an area, and with it what could be clicked there.
+    /// Erases an area and its click targets.
     pub fn clear(&mut self, area: Rect) {
         let area = area.intersection(self.buffer.area);
         for position in area.positions() {
@@ -139,7 +141,7 @@ impl<'a> Sheet<'a> {
         }
     }
 
-    /// Tells the terminal where the text of these cells leads, if it wants to know.
+    /// Marks these cells as a hyperlink, if hyperlinks are enabled.
     fn tell_link(&mut self, area: Rect, link: &str, shown: &str) -> bool {
         if self.theme.links == Links::Plain || link.len() > LINK_MAX {
             return false;
@@ -149,7 +151,7 @@ impl<'a> Sheet<'a> {
         else {
             return false;
         };
-        // By the number a terminal knows the rows of one address.
+        // The ID lets the terminal group the rows of one link.
         let (number, address) = (sum(link), address(link));
         cell.set_symbol(&format!("\x1b]8;id={number:x};{address}\x1b\\{shown}\x1b]8;;\x1b\\"));
         cell.set_diff_option(CellDiffOption::ForcedWidth(width));
@@ -157,7 +159,7 @@ impl<'a> Sheet<'a> {
     }
 }
 
-/// An address in plain letters: nothing in it can end the sequence that it stands in.
+/// Percent-encodes a URL, so that nothing in it can terminate the surrounding escape sequence.
 fn address(link: &str) -> String {
     let mut plain = String::with_capacity(link.len());
     for byte in link.bytes() {
@@ -171,7 +173,7 @@ fn address(link: &str) -> String {
     plain
 }
 
-/// Whether it is a letter of a script that is written from right to left: Hebrew, Arabic and their kin.
+/// Whether the character belongs to a right-to-left script, such as Hebrew or Arabic.
 const fn is_right_to_left(c: char) -> bool {
     matches!(c,
         '\u{590}'..='\u{8ff}' | '\u{fb1d}'..='\u{fdff}' | '\u{fe70}'..='\u{fefe}'
@@ -195,13 +197,13 @@ mod tests {
     }
 
     #[test]
-    fn text_from_right_to_left_ends_with_a_mark_that_holds_its_neighbours() {
+    fn right_to_left_text_ends_with_direction_mark() {
         let buffer = written(Theme::DARK, "שלום 7", None);
         assert_eq!(symbols(&buffer), ["ש", "ל", "ו", "ם", " ", "7\u{200e}", " ", " "]);
     }
 
     #[test]
-    fn cells_that_an_unjoined_sign_would_reach_are_written_again() {
+    fn cells_covered_by_unjoined_emoji_are_redrawn() {
         let buffer = written(Theme::DARK, "a👍🏽b", None);
         let again = buffer.content.iter().map(|cell| cell.diff_option != CellDiffOption::None);
         assert_eq!(symbols(&buffer), ["a", "👍🏽", " ", "b", " ", " ", " ", " "]);
@@ -221,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_is_told_the_whole_address_of_each_row() {
+    fn hyperlink_carries_full_url_on_each_row() {
         let link = Some(Hit::Link("http://a/é\x1b".into()));
         let told = written(Theme::DARK, "a/é", link.clone());
         let number = sum("http://a/é\x1b");
@@ -232,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn what_replaces_an_address_is_written_over_all_of_it() {
+    fn replacing_a_hyperlink_redraws_all_its_cells() {
         let told = written(Theme::DARK, "abcdef", Some(Hit::Link("http://a".into())));
         let mut next = Buffer::empty(told.area);
         next.set_string(0, 0, "abc", Style::new());

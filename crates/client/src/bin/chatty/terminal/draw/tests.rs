@@ -1,5 +1,5 @@
-//! Whole screens, made by hand and compared with pictures that a person can read: `snapshots/*.txt`. With
-//! `CHATTY_SNAPSHOTS=write` in the environment the pictures are written instead.
+//! Hand-built screens, compared with the text snapshots in `snapshots/*.txt`. Set
+//! `CHATTY_SNAPSHOTS=write` to update the snapshots instead.
 
 use chatty_core::chat::features::people::{Person, State as Where};
 use chatty_core::event::Rank;
@@ -28,7 +28,7 @@ const NOW_MS: u64 = FRIDAY_MS + (17 * 60 + 33) * MINUTE_MS + 40_000;
 
 static ZONE: Zone = Zone(TimeZone::UTC);
 
-/// What stands on the screen, with nothing behind the last character of a row.
+/// The screen as text, without trailing spaces.
 fn picture(buffer: &Buffer) -> String {
     let mut picture = String::new();
     for y in buffer.area.top()..buffer.area.bottom() {
@@ -54,7 +54,7 @@ fn snapshot(name: &str, buffer: &Buffer) {
     assert!(seen == expected, "{name} is not as expected.\nSeen:\n{seen}\nExpected:\n{expected}");
 }
 
-/// Draws a screen, and gives what is seen and where.
+/// Draws a screen and returns its buffer and layout.
 fn drawn<'a>(
     size: (u16, u16),
     screen: &Snapshot,
@@ -89,7 +89,7 @@ fn painted<'a>(
     (buffer, drawn)
 }
 
-/// What is there to be clicked.
+/// The click target at a position.
 fn hit(drawn: &Drawn, at: Position) -> Option<&Hit> {
     drawn.hits.iter().rev().find(|(area, _)| area.contains(at)).map(|(_, hit)| hit)
 }
@@ -102,7 +102,7 @@ fn text(text: &str) -> TextSpan {
     TextSpan::Text(text.to_owned())
 }
 
-/// A line said at this time on that Friday; the lines of a screen are numbered at its end.
+/// A message sent at this time on that Friday. Entries get their IDs when the screen is built.
 fn said(nick: &str, at: (u64, u64), spans: Vec<TextSpan>) -> TimelineEntry {
     fixture!(TimelineEntry {
         id: EntryId(0),
@@ -214,7 +214,7 @@ fn ship_lines() -> Vec<TimelineEntry> {
     ]
 }
 
-/// The ship of the first drawing.
+/// The example chat, a ship's crew.
 fn ship() -> Snapshot {
     let room = |name: &str| ConversationId::Room(RoomId::public(name));
     let human = |name: &str| ConversationId::Person(account(name));
@@ -240,13 +240,13 @@ fn ship() -> Snapshot {
     })
 }
 
-/// The ship with other lines.
+/// The example chat with other entries.
 fn ship_with(lines: Vec<TimelineEntry>) -> Snapshot {
     fixture!(Snapshot { active: Some(deck(lines)), ..ship() })
 }
 
 #[test]
-fn the_ship_is_seen_in_windows_of_all_sizes() {
+fn example_renders_at_all_sizes() {
     for size in [(112, 24), (80, 24), (60, 20), (40, 20), (19, 5)] {
         snapshot(&format!("ship-{}x{}", size.0, size.1), &drawn(size, &ship(), |_| {}).0);
     }
@@ -261,7 +261,7 @@ fn all_themes_show_the_same_text() {
 }
 
 #[test]
-fn without_a_server_one_reads_since_when_and_why() {
+fn outage_shows_duration_and_reasons() {
     let why = vec!["s1: its process has exited".to_owned(), "s2: not responding".to_owned()];
     let servers = ["s1", "s2", "s3"].map(|name| server(name, false, false)).to_vec();
     let gone = |for_ms| {
@@ -277,7 +277,7 @@ fn without_a_server_one_reads_since_when_and_why() {
 }
 
 #[test]
-fn what_went_wrong_stands_beside_its_line() {
+fn delivery_problems_appear_beside_their_message() {
     let line = |state, words| {
         fixture!(TimelineEntry { delivery: state, ..said("bosun", (17, 33), vec![text(words)]) })
     };
@@ -302,7 +302,7 @@ fn what_went_wrong_stands_beside_its_line() {
 }
 
 #[test]
-fn a_room_by_invitation_has_a_sign_and_the_box_says_why_it_takes_nothing() {
+fn private_room_has_mark_and_composer_shows_read_only_reason() {
     let mut screen = ship();
     screen.conversations[0].is_private = true;
     if let Some(front) = &mut screen.active {
@@ -317,7 +317,7 @@ fn a_room_by_invitation_has_a_sign_and_the_box_says_why_it_takes_nothing() {
 }
 
 #[test]
-fn scrolled_back_one_sees_the_way_to_the_newest_line() {
+fn scrolling_back_shows_link_to_newest() {
     let mut screen = ship_with(ship_lines().into_iter().take(4).collect());
     if let Some(front) = &mut screen.active {
         front.newer = 4;
@@ -344,7 +344,7 @@ fn every_script_keeps_to_its_column() {
 }
 
 #[test]
-fn one_jumps_by_name_and_clicks_where_things_stand() {
+fn switcher_renders_with_click_targets() {
     let found = |label: &str, unread, calls| Found { label: label.to_owned(), unread, calls };
     let found = vec![found("@cook", 3, 3), found("galley", 12, 0)];
     let jump = Jump { typed: "co".to_owned(), found, at: 0 };
@@ -355,7 +355,7 @@ fn one_jumps_by_name_and_clicks_where_things_stand() {
 }
 
 #[test]
-fn of_a_thousand_rooms_those_around_the_one_in_front_are_seen() {
+fn long_list_shows_page_of_active_room() {
     let room = |at: usize| {
         let name = format!("room{at:03}");
         let conv = ConversationId::Room(RoomId::public(&name));
@@ -374,7 +374,7 @@ fn of_a_thousand_rooms_those_around_the_one_in_front_are_seen() {
 }
 
 #[test]
-fn the_wheel_brings_other_conversations_of_a_long_list() {
+fn wheel_scrolls_long_conversation_list() {
     let room = |at: usize| {
         entry(ConversationId::Room(RoomId::new(at as u128)), &format!("room{at:03}"), 0, 0)
     };
@@ -390,7 +390,7 @@ fn the_wheel_brings_other_conversations_of_a_long_list() {
 }
 
 #[test]
-fn a_call_in_a_room_that_is_out_of_sight_is_told_above_the_list() {
+fn off_screen_mention_is_shown_above_list() {
     let room = |at: usize| {
         let conv = ConversationId::Room(RoomId::new(at as u128));
         fixture!(ConversationSummary {
@@ -405,7 +405,7 @@ fn a_call_in_a_room_that_is_out_of_sight_is_told_above_the_list() {
 }
 
 #[test]
-fn a_cleared_screen_has_what_came_since() {
+fn cleared_screen_shows_only_later_messages() {
     let mut screen = ship();
     let cleared = Cleared::of(&screen).unwrap();
     let soup =
@@ -418,7 +418,7 @@ fn a_cleared_screen_has_what_came_since() {
 }
 
 #[test]
-fn new_lines_above_the_screen_are_told_until_they_were_seen() {
+fn unread_indicator_stays_until_seen() {
     let line = |minute| {
         let first_unread = minute == 1;
         fixture!(TimelineEntry {
@@ -435,7 +435,7 @@ fn new_lines_above_the_screen_are_told_until_they_were_seen() {
 }
 
 #[test]
-fn the_help_lies_over_all_that_is_there() {
+fn help_covers_whole_screen() {
     let help = Help::keys();
     let (buffer, drawn) = drawn((80, 24), &ship(), |own| own.help = Some(&help));
     let seen = picture(&buffer);
@@ -445,7 +445,7 @@ fn the_help_lies_over_all_that_is_there() {
 }
 
 #[test]
-fn with_the_lines_alone_nothing_stands_beside_their_text() {
+fn selection_mode_hides_sidebars() {
     let (buffer, _) = drawn((112, 24), &ship(), |own| own.sides = Sides::Away);
     let seen = picture(&buffer);
     assert!(seen.contains("\n bosun  17:33\n   Anchor is out, sixty metres of chain.\n"), "{seen}");
@@ -453,7 +453,7 @@ fn with_the_lines_alone_nothing_stands_beside_their_text() {
 }
 
 #[test]
-fn a_long_text_in_the_box_scrolls_with_its_cursor() {
+fn composer_scrolls_with_cursor() {
     let rows: Vec<_> = (0..20).map(|row| format!("row {row}")).collect();
     let (buffer, drawn) =
         drawn((80, 24), &ship(), |own| own.boxed = Boxed { rows, cursor: (3, 10) });
@@ -465,7 +465,7 @@ fn a_long_text_in_the_box_scrolls_with_its_cursor() {
 }
 
 #[test]
-fn whoever_is_away_reads_below_how_to_be_back() {
+fn away_user_sees_back_hint() {
     let help = |screen: &Snapshot| {
         let seen = picture(&drawn((80, 24), screen, |_| {}).0);
         seen.lines().next_back().map(str::to_owned)
@@ -481,7 +481,7 @@ fn whoever_is_away_reads_below_how_to_be_back() {
 }
 
 #[test]
-fn what_was_picked_without_colours_is_reversed() {
+fn selected_entry_is_reversed_without_colours() {
     let (buffer, _) =
         painted((80, 24), &ship(), &Theme::PLAIN, |own| own.focus = Focus::Line(EntryId(7)));
     let reversed = |y: u16| buffer[(70, y)].modifier.contains(Modifier::REVERSED);
@@ -489,7 +489,7 @@ fn what_was_picked_without_colours_is_reversed() {
 }
 
 #[test]
-fn what_a_program_tells_reads_otherwise_than_what_somebody_does() {
+fn notice_looks_different_from_emote() {
     let line = |kind, who, words| {
         fixture!(TimelineEntry { kind, ..said(who, (17, 33), vec![text(words)]) })
     };

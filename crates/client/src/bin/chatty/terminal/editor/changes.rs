@@ -1,4 +1,4 @@
-//! How the text changes: what is typed, cut and put in, what can be undone, and the texts of before.
+//! Text changes: typing, cutting, pasting, undo and history.
 
 use std::collections::VecDeque;
 
@@ -6,14 +6,14 @@ use chatty_view::grammar::password_at;
 
 use super::{Editor, Last};
 
-/// Texts remembered.
+/// The maximum number of history entries.
 const HISTORY_MAX: usize = 500;
-/// Changes that can be undone.
+/// The maximum number of undo steps.
 const CHANGES_MAX: usize = 200;
-/// Bytes of all texts remembered, and of all changes.
+/// The size limit of the history, and of the undo steps.
 const BYTES_MAX: usize = 8 * 1024 * 1024;
 
-/// At `at`, `out` was replaced by `put` bytes.
+/// At `at`, the text `removed` was replaced by `inserted_len` bytes.
 #[derive(Debug)]
 pub(super) struct Change {
     at: usize,
@@ -22,7 +22,7 @@ pub(super) struct Change {
 }
 
 impl Editor {
-    /// Types a sign. A word is undone as one.
+    /// Types a character. A word is one undo step.
     pub(super) fn write(&mut self, last: Last, sign: char) {
         let mut bytes = [0; 4];
         let typed = sign.encode_utf8(&mut bytes);
@@ -36,7 +36,7 @@ impl Editor {
         self.last = Last::Typed;
     }
 
-    /// Takes a piece out, for Ctrl-Y. Pieces cut one after the other come back as one.
+    /// Cuts a range for Ctrl-Y. Consecutive cuts are joined.
     pub(super) fn cut(&mut self, last: Last, from: usize, to: usize) {
         if self.password.is_some() {
             return self.replace(from, to, "");
@@ -52,7 +52,7 @@ impl Editor {
         self.last = Last::Cut;
     }
 
-    /// Puts in what was cut. What became a password by that is not kept for the next line.
+    /// Inserts the cut text. If it became part of a password, it is not kept for another paste.
     pub(super) fn put_in_cut(&mut self) {
         let piece = std::mem::take(&mut self.cut);
         self.replace(self.cursor, self.cursor, &piece);
@@ -61,7 +61,7 @@ impl Editor {
         }
     }
 
-    /// Puts a text in the place of another one, so that it can be undone.
+    /// Replaces a range and records an undo step.
     pub(super) fn replace(&mut self, from: usize, to: usize, with: &str) {
         let out = self.piece(from, to).to_owned();
         if out.is_empty() && with.is_empty() {
@@ -103,7 +103,8 @@ impl Editor {
         self.at = at;
     }
 
-    /// Remembers the new text if an older one is in the box: it would be lost.
+    /// Adds the new text to the history if an older one is being edited, because it would otherwise
+    /// be lost.
     pub(super) fn keep_draft(&mut self) {
         let draft = std::mem::take(&mut self.draft);
         if self.at < self.history.len() {
@@ -120,7 +121,7 @@ impl Editor {
     }
 }
 
-/// Forgets the oldest until the rest keeps to its bounds. The newest stays, however long it is.
+/// Drops the oldest entries until the rest is within the limits. The newest always stays.
 fn bound<T>(of: &mut VecDeque<T>, count_max: usize, bytes: impl Fn(&T) -> usize) {
     let mut sum: usize = of.iter().map(&bytes).sum();
     while of.len() > count_max || (of.len() > 1 && sum > BYTES_MAX) {
@@ -128,8 +129,7 @@ fn bound<T>(of: &mut VecDeque<T>, count_max: usize, bytes: impl Fn(&T) -> usize)
     }
 }
 
-/// The text with `\n` for every kind of line end, and without characters that steer a terminal or that
-/// nobody sees at the start of a file.
+/// Normalizes line endings to `\n`, and removes control characters and byte order marks.
 pub(super) fn clean(text: &str) -> String {
     let is_odd = |c: char| match c {
         '\n' | '\t' => false,

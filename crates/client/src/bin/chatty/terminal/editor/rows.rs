@@ -1,6 +1,6 @@
-//! How the text is shown: broken into rows, with the cursor among them, and a password as dots.
+//! The editor's layout: wrapping into rows, the cursor's position, and masking passwords.
 //!
-//! Up, Down and the mouse go by these rows, so they are here, too.
+//! Up, Down and the mouse depend on the rows, so they are handled here too.
 
 use std::ops::Range;
 
@@ -9,15 +9,15 @@ use unicode_width::UnicodeWidthStr as _;
 
 use super::{Editor, Last};
 
-/// Bytes before and after the cursor that are broken into rows. Twice this is the longest message.
+/// How many bytes before and after the cursor are wrapped. Twice this is the longest message.
 const NEAR: usize = 8 * 1024;
 /// How a tab is shown.
 const TAB: &str = "    ";
-/// How each sign of a password is shown.
+/// How each character of a password is shown.
 const DOT: &str = "•";
 
 impl Editor {
-    /// Puts the cursor where the mouse was clicked, counted from the corner of the last view.
+    /// Moves the cursor to a mouse click, relative to the corner of the last view.
     pub fn click(&mut self, column: usize, row: usize) {
         let (columns, rows_max) = self.size.get();
         let rows = self.rows(columns);
@@ -26,8 +26,8 @@ impl Editor {
         self.go(&rows, first + row, column);
     }
 
-    /// The rows to show in a place of that size, and the column and row of the cursor among them. Long
-    /// lines are broken at blanks where there are some.
+    /// The rows to show in an area of this size, and the cursor's column and row within them. Long
+    /// lines are wrapped at spaces where possible.
     pub fn view(&self, columns: usize, rows_max: usize) -> (Vec<String>, (usize, usize)) {
         self.size.set((columns, rows_max));
         let rows = self.rows(columns);
@@ -41,17 +41,17 @@ impl Editor {
         (shown.map(text).collect(), (column, at - first))
     }
 
-    /// The text near the cursor in rows. One column stays free, so that the cursor can stand behind a
-    /// full row. Where a long line is broken, one row ends where the next one begins.
+    /// Wraps the text near the cursor into rows. One column stays free for the cursor after a full
+    /// row. Where a line is wrapped, one row ends exactly where the next starts.
     pub(super) fn rows(&self, columns: usize) -> Vec<Range<usize>> {
-        // Before the first view nothing is broken.
+        // Nothing is wrapped before the first view.
         let room = if columns == 0 { usize::MAX } else { columns.max(4) - 1 };
-        // A line without end is broken from a place that stays the same while somebody types.
+        // A very long line is wrapped from an offset that stays fixed while the user types.
         let start = self.text.floor_char_boundary((self.cursor / NEAR).saturating_sub(1) * NEAR);
         let end = self.text.floor_char_boundary(self.cursor + NEAR);
         let mut rows = Vec::new();
         let (mut from, mut used) = (start, 0);
-        // Behind the row's last blank: the place, and the columns used up to there.
+        // The offset after the row's last space, and the width up to there.
         let mut blank = None;
         for (at, sign) in self.piece(start, end).grapheme_indices(true) {
             let (at, after) = (start + at, start + at + sign.len());
@@ -84,8 +84,8 @@ impl Editor {
         (at, signs.map(|(at, sign)| self.look(start + at, sign).width()).sum())
     }
 
-    /// How the sign at this place is shown. A text takes the columns of its signs, as terminals draw it; its own
-    /// width can be less.
+    /// How the grapheme at this offset is displayed. Terminals give a text the sum of its
+    /// graphemes' widths, which can exceed the width of the whole string.
     fn look<'a>(&self, at: usize, sign: &'a str) -> &'a str {
         match sign {
             "\n" => sign,
@@ -95,11 +95,11 @@ impl Editor {
         }
     }
 
-    /// Puts the cursor into a row, as near to the column as the row allows.
+    /// Moves the cursor to a row, as close to the column as possible.
     fn go(&mut self, rows: &[Range<usize>], to: usize, column: usize) {
         let Some(row) = rows.get(to) else { return };
         let text = self.piece(row.start, row.end);
-        // Behind the last sign of a broken row the next row begins.
+        // The position after a wrapped row's last grapheme belongs to the next row.
         let is_broken = rows.get(to + 1).is_some_and(|next| next.start == row.end);
         let last = text.graphemes(true).next_back().filter(|_| is_broken).map_or(0, str::len);
         let (mut cursor, mut used) = (row.start, 0);
@@ -113,7 +113,7 @@ impl Editor {
         self.cursor = cursor;
     }
 
-    /// A row up or down; at the edge, to an older or newer text.
+    /// Moves a row up or down. At the first or last row, moves through the history.
     pub(super) fn step(&mut self, last: Last, by: isize) {
         let rows = self.rows(self.size.get().0);
         let (at, here) = self.place(&rows);
@@ -128,7 +128,7 @@ impl Editor {
     }
 }
 
-/// The first row to show, so that the cursor's row is seen with its neighbours.
+/// The first row to show, so that the cursor's row and its neighbours are visible.
 fn first_shown(cursor: usize, rows: usize, rows_max: usize) -> usize {
     let rows_max = rows_max.max(1);
     cursor.saturating_sub(rows_max / 2).min(rows.saturating_sub(rows_max))

@@ -1,4 +1,4 @@
-//! Keys into a box, and what it shows.
+//! Tests of the editor's keys and layout.
 
 use super::*;
 
@@ -37,7 +37,7 @@ fn text_is_typed_and_corrected() {
 }
 
 #[test]
-fn a_key_tells_whether_the_text_or_only_the_cursor_changed() {
+fn key_reports_text_or_cursor_change() {
     let mut editor = typed("a");
     assert_eq!(press(&mut editor, KeyCode::Backspace), Edited::Text);
     assert_eq!(press(&mut editor, KeyCode::Backspace), Edited::Cursor);
@@ -54,14 +54,14 @@ fn backspace_takes_an_emoji_with_its_skin_colour_and_joiners() {
 }
 
 #[test]
-fn the_cursor_stands_right_behind_wide_signs() {
+fn cursor_accounts_for_wide_characters() {
     assert_eq!(typed("ok 👍🏽👍🏽").view(34, 3).1, (7, 0));
     assert_eq!(typed("e\u{301}漢").view(34, 3).1, (3, 0));
     assert_eq!(typed("لا").view(34, 3).1, (2, 0));
 }
 
 #[test]
-fn words_are_crossed_and_cut_and_come_back_as_one() {
+fn consecutive_word_cuts_paste_as_one() {
     let mut editor = typed("one two  three");
     control(&mut editor, "ww");
     assert_eq!(editor.text(), "one ");
@@ -111,7 +111,7 @@ fn up_and_down_keep_their_column_across_a_short_line() {
 }
 
 #[test]
-fn up_in_a_broken_line_goes_a_row_up_and_not_to_the_history() {
+fn up_in_wrapped_line_moves_a_row_before_history() {
     let mut editor = typed("hello world");
     editor.finish();
     editor.insert("good morning");
@@ -123,7 +123,7 @@ fn up_in_a_broken_line_goes_a_row_up_and_not_to_the_history() {
 }
 
 #[test]
-fn earlier_texts_come_back_and_the_new_one_is_kept() {
+fn history_recall_keeps_draft() {
     let mut editor = typed("first");
     editor.finish();
     editor.insert("second");
@@ -138,7 +138,7 @@ fn earlier_texts_come_back_and_the_new_one_is_kept() {
 }
 
 #[test]
-fn a_half_written_text_survives_when_an_older_one_is_said() {
+fn draft_survives_submitting_older_text() {
     let mut editor = typed("old");
     editor.finish();
     editor.insert("half");
@@ -151,7 +151,7 @@ fn a_half_written_text_survives_when_an_older_one_is_said() {
 }
 
 #[test]
-fn nothing_of_another_conversation_is_undone_into_this_one() {
+fn undo_does_not_cross_conversations() {
     let mut editor = typed("secret");
     editor.set("draft");
     control(&mut editor, "_");
@@ -159,10 +159,10 @@ fn nothing_of_another_conversation_is_undone_into_this_one() {
 }
 
 #[test]
-fn a_password_is_dots_in_the_same_rows_with_the_cursor_behind_them() {
+fn password_is_masked_with_cursor_after_it() {
     let editor = typed("/login ann s3cret é漢");
     assert_eq!(editor.view(80, 5), (rows(&["/login ann •••••••••"]), (20, 0)));
-    // Neither blanks nor wide signs show in it.
+    // The mask reveals neither spaces nor wide characters.
     let narrow = rows(&["/login ", "ann ", "••••••••", "•"]);
     assert_eq!(editor.view(9, 5), (narrow, (1, 3)));
     assert_eq!(typed("/register s3cret").view(80, 5).0, rows(&["/register ••••••"]));
@@ -170,7 +170,7 @@ fn a_password_is_dots_in_the_same_rows_with_the_cursor_behind_them() {
 }
 
 #[test]
-fn a_click_and_the_arrows_go_to_a_place_in_the_password() {
+fn click_and_arrows_move_within_password() {
     let mut editor = typed("/login ann a漢漢c");
     editor.view(80, 5);
     editor.click(12, 0);
@@ -198,7 +198,7 @@ fn a_line_with_a_password_is_in_no_history() {
         control(&mut editor, "n");
         assert_eq!(editor.text(), "");
     }
-    // Neither is one that was left for an older text.
+    // Nor is one that was abandoned for a history entry.
     editor.insert("/register ann s3cret");
     control(&mut editor, "pn");
     assert_eq!(editor.text(), "");
@@ -215,7 +215,7 @@ fn a_line_with_a_password_is_not_undone() {
 }
 
 #[test]
-fn nothing_of_a_line_with_a_password_is_cut_for_another() {
+fn password_line_never_reaches_cut_buffer() {
     let mut editor = typed("tea");
     control(&mut editor, "u");
     editor.insert("/login ann s3cret");
@@ -223,7 +223,7 @@ fn nothing_of_a_line_with_a_password_is_cut_for_another() {
     assert_eq!(editor.text(), "");
     control(&mut editor, "y");
     assert_eq!(editor.text(), "tea");
-    // What was cut and became a password is one.
+    // Cut text that is pasted into a password is treated as one.
     control(&mut editor, "u");
     editor.insert("/login ann ");
     control(&mut editor, "yuy");
@@ -231,7 +231,7 @@ fn nothing_of_a_line_with_a_password_is_cut_for_another() {
 }
 
 #[test]
-fn a_paste_loses_what_steers_a_terminal_and_keeps_its_lines() {
+fn paste_strips_control_characters_and_keeps_lines() {
     let mut editor = typed("<>");
     press(&mut editor, KeyCode::Left);
     editor.insert("\u{feff}a\r\nb\rc\0\x1b[31m\u{9b}\td\u{2028}e");
@@ -240,7 +240,7 @@ fn a_paste_loses_what_steers_a_terminal_and_keeps_its_lines() {
 }
 
 #[test]
-fn a_megabyte_is_pasted_and_only_its_end_is_looked_at() {
+fn large_paste_lays_out_only_text_near_cursor() {
     let mut editor = typed("");
     editor.insert(&"line\r\n".repeat(200_000));
     assert_eq!(editor.text().len(), 1_000_000);
@@ -249,7 +249,7 @@ fn a_megabyte_is_pasted_and_only_its_end_is_looked_at() {
 }
 
 #[test]
-fn lines_are_broken_at_blanks_and_long_words_anywhere() {
+fn lines_wrap_at_spaces_and_within_long_words() {
     assert_eq!(typed("hello world").view(8, 5), (rows(&["hello ", "world"]), (5, 1)));
     assert_eq!(typed("abcdefghij").view(5, 5), (rows(&["abcd", "efgh", "ij"]), (2, 2)));
     assert_eq!(typed("abcdefghij").view(5, 2), (rows(&["efgh", "ij"]), (2, 1)));
